@@ -41,7 +41,9 @@ func TestMain(m *testing.M) {
 		redisAddr = check(url.Parse(redisURL)).Host
 	} else {
 		runtime.LockOSThread() // the signal of a parent's death follows the thread
-		defer startRedis().Kill()
+		dir := check(os.MkdirTemp("", "leasehold-redis-"))
+		defer os.RemoveAll(dir)
+		defer startRedis(dir).Kill()
 		// The default limit of a request, two seconds, is too short for a busy machine.
 		redisURL = "redis://" + redisAddr + "?timeout=8s"
 	}
@@ -49,12 +51,13 @@ func TestMain(m *testing.M) {
 }
 
 // startRedis sets redisAddr. Another program may take a free port first, so it tries several.
-func startRedis() *os.Process {
+func startRedis(dir string) *os.Process {
 	for try := 0; try < 10; try++ {
 		port := check(net.Listen("tcp", "127.0.0.1:0"))
 		redisAddr = port.Addr().String()
 		port.Close()
-		server := exec.Command("redis-server", "--bind", "127.0.0.1", "--save", "", "--port", strings.Split(redisAddr, ":")[1])
+		server := exec.Command("redis-server", "--bind", "127.0.0.1", "--save", "", "--port", strings.Split(redisAddr, ":")[1],
+			"--appendonly", "yes", "--appendfsync", "no", "--dir", dir)
 		server.SysProcAttr = endWithTests
 		output := check(server.StdoutPipe())
 		check(0, server.Start())

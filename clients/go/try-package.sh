@@ -66,7 +66,7 @@ first_lock() {
 start_redis() {
     local port
     port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
-    redis-server --bind 127.0.0.1 --port "$port" --save '' >redis.log &
+    redis-server --bind 127.0.0.1 --port "$port" --save '' --appendonly yes --appendfsync no >redis.log &
     await grep -qs 'Ready to accept' redis.log
     redis=redis://127.0.0.1:$port
 }

@@ -100,7 +100,8 @@ class Player:
         kept.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         kept.bind(("127.0.0.1", 0))
         port, folder = str(kept.getsockname()[1]), str(self.folder)
-        self.redis = start("redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", folder)
+        options = ["--bind", "127.0.0.1", "--port", port, "--dir", folder, "--appendonly", "yes"]
+        self.redis = start("redis-server", *options)
         assert any(b"Ready to accept" in line for line in self.redis.stdout), "Redis did not start"
         self.url = f"redis://127.0.0.1:{port}?timeout=20s"
         line = start(*command, self.url, folder).stdout.readline()

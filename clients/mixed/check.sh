@@ -63,7 +63,7 @@ build_contenders() {
 start_redis() {
     local port
     port=$(free_port)
-    setpriv --pdeathsig KILL redis-server --bind 127.0.0.1 --port "$port" --save '' --dir "$work" &>"$work/redis.log" &
+    setpriv --pdeathsig KILL redis-server --bind 127.0.0.1 --port "$port" --save '' --appendonly yes --appendfsync no --dir "$work" &>"$work/redis.log" &
     servers+=($!)
     until_ready redis-cli -p "$port" ping
     redis=redis://127.0.0.1:$port

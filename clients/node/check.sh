@@ -59,7 +59,7 @@ port=$(node -e 'const server = net.createServer().listen(0, "127.0.0.1", () => {
     console.log(String(server.address().port));
     server.close();
 })')
-redis-server --bind 127.0.0.1 --port "$port" --databases 64 --save '' --dir "$work" >"$work/redis.log" &
+redis-server --bind 127.0.0.1 --port "$port" --databases 64 --save '' --appendonly yes --appendfsync no --dir "$work" >"$work/redis.log" &
 server=$!
 until redis-cli -p "$port" ping &>/dev/null; do kill -0 "$server" && sleep 0.1; done
 

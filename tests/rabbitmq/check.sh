@@ -34,7 +34,7 @@ start() { # start PORT COMMAND…: returns when the server listens
 }
 
 redis=$(free_port)
-start "$redis" redis-server --bind 127.0.0.1 --port "$redis" --save '' --dir "$work"
+start "$redis" redis-server --bind 127.0.0.1 --port "$redis" --save '' --appendonly yes --appendfsync no --dir "$work"
 # Erlang would start an epmd that listens on all addresses, and stays.
 ERL_EPMD_PORT=$(free_port)
 export ERL_EPMD_PORT ERL_EPMD_ADDRESS=127.0.0.1

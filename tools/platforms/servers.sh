@@ -71,7 +71,7 @@ start_redis() {
     port=$(free_port)
     # Linux ends the server even if this shell is killed.
     [[ $(uname) != Linux ]] || bound='setpriv --pdeathsig KILL'
-    (cd "$work" && exec $bound redis-server --bind 127.0.0.1 --port "$port" --save '') \
+    (cd "$work" && exec $bound redis-server --bind 127.0.0.1 --port "$port" --save '' --appendonly yes --appendfsync no) \
         </dev/null >"$work/redis.log" 2>&1 &
     servers+=" $!"
     wait_for_server $! "$work/redis.log"

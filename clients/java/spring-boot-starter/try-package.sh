@@ -50,7 +50,7 @@ await() {
 start_redis() {
     for _ in {1..10}; do
         port=$((20000 + RANDOM % 10000))
-        redis-server --bind 127.0.0.1 --port "$port" --save '' &>redis.out &
+        redis-server --bind 127.0.0.1 --port "$port" --save '' --appendonly yes --appendfsync no &>redis.out &
         pids[redis]=$!
         while kill -0 "${pids[redis]}" 2>/dev/null; do
             ! grep -qs 'Ready to accept connections' redis.out || return 0

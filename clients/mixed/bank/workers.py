@@ -14,6 +14,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import time
 import tomllib
 from pathlib import Path
@@ -37,6 +38,11 @@ PROBLEMS = {
     for name, problem in tomllib.loads(RULES.read_text())["problems"].items()
 }
 
+ESTABLISH = """
+local process = string.match(redis.call('INFO', 'server'), 'run_id:(%x+)')
+redis.call('SET', 'leasehold:{hia}:life', process .. ' 0 1500')
+"""
+
 
 class Redis:
     def __init__(self) -> None:
@@ -48,14 +54,17 @@ class Redis:
         self.start()
 
     def start(self) -> None:
-        """The server saves nothing, so it always begins empty."""
-        command = ["redis-server", "--bind", "127.0.0.1", "--port", str(self.port), "--save", ""]
-        self.process = subprocess.Popen([*DIES_WITH_US, *command], stdout=subprocess.DEVNULL)
-        while self.process.poll() is None:
-            with contextlib.suppress(ConnectionError):
-                return socket.create_connection(("127.0.0.1", self.port)).close()
-            time.sleep(0.005)
-        raise RuntimeError(f"redis-server cannot listen on the port {self.port}")
+        """The server begins empty, and looks established so that holders cannot restore locks."""
+        with tempfile.TemporaryDirectory() as folder:
+            path = f"{folder}/socket"
+            command = ["redis-server", "--bind", "127.0.0.1", "--port", "0", "--unixsocket", path]
+            command = [*DIES_WITH_US, *command, "--save", ""]
+            self.process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
+            cli = ["redis-cli", "-s", path]
+            while subprocess.run([*cli, "EVAL", ESTABLISH, "0"], capture_output=True).returncode:
+                time.sleep(0.005)
+            if subprocess.check_output([*cli, "CONFIG", "SET", "port", str(self.port)]) != b"OK\n":
+                raise RuntimeError(f"redis-server cannot listen on the port {self.port}")
 
     def kill(self) -> None:
         self.process.kill()

@@ -15,7 +15,7 @@ fn the_exit_code_is_that_of_the_worst_finding() {
     let done = lab.run(&["doctor"]);
     assert_eq!(done.code, Some(0), "{done:?}");
     assert!(done.stdout.starts_with("No risks to locks were found.\n"));
-    safe.cli(&["CONFIG", "SET", "appendfsync", "everysec"]);
+    safe.cli(&["CONFIG", "SET", "appendfsync", "no"]);
     let done = lab.run(&["doctor"]);
     assert_eq!(done.code, Some(1), "{done:?}");
     assert!(done.stdout.contains("1 warning.") && done.stderr.is_empty(), "{done:?}");
@@ -24,7 +24,7 @@ fn the_exit_code_is_that_of_the_worst_finding() {
     let done = lab.run(&["doctor"]);
     assert_eq!(done.code, Some(2), "{done:?}");
     let change = "\n               CONFIG SET maxmemory-policy noeviction\n";
-    assert!(done.stdout.contains("1 danger, 1 warning.") && done.stdout.contains(change));
+    assert!(done.stdout.contains("2 dangers, 1 warning.") && done.stdout.contains(change));
     assert!(!done.stdout.contains('\x1b'), "no colours in a pipe");
     // A setting that cannot be read must not count as good.
     let blind = Redis::options().append_only().config("rename-command", "CONFIG \"\"").start();

@@ -67,7 +67,7 @@ fn certificates_settings_and_tokens_may_be_utf16() {
         command
     };
     let held = Process::of(&mut leasehold(&["acquire", "k"])).finish();
-    assert_eq!(redis.cli(&["EXISTS", "k"]).trim(), "1", "{held:?}");
+    assert!(redis.holder("k").is_some(), "{held:?}");
     let token = saved("token", &format!("{}\n", held.json()["token"].as_str().unwrap()));
     let mut release = leasehold(&["release", "k", "--token", "-"]);
     let done = Process::of(release.stdin(File::open(token).unwrap())).finish();

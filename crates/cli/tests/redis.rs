@@ -29,7 +29,8 @@ fn a_command_ends_before_the_deadline_if_the_server_hangs() {
     // The command must have ended before its key expired. A renewal moved the end of the key by at
     // most the time between the grant and the pause.
     redis.resume();
-    let left: i64 = redis.cli(&["PTTL", "k"]).trim().parse().unwrap();
+    let holder = &lab.run(&["inspect", "k", "--json"]).json()["holders"][0];
+    let left = holder["left_ms"].as_i64().unwrap_or(0);
     let now = i64::try_from(std::time::UNIX_EPOCH.elapsed().unwrap().as_millis()).unwrap();
     let alive = std::fs::read_to_string(lab.path("alive")).unwrap();
     let last: i64 = alive.lines().last().unwrap().parse().unwrap();
@@ -72,7 +73,7 @@ fn a_server_that_stops_at_the_grant_lets_nothing_begin_late() {
         // After the pause, the server answers no request within the lease, not even a write of the
         // turn.
         eventually("the grant", || {
-            (redis.cli(&["EXISTS", "job"]).trim() == "1" || late.has_ended()).then_some(())
+            (redis.holder("job").is_some() || late.has_ended()).then_some(())
         });
         redis.pause();
         let done = late.finish();
@@ -88,7 +89,7 @@ fn a_server_that_stops_at_the_grant_lets_nothing_begin_late() {
         for name in ["began", "deadline"] {
             std::fs::remove_file(lab.path(name)).ok();
         }
-        eventually("the end", || (redis.cli(&["EXISTS", "job"]).trim() == "0").then_some(()));
+        eventually("the end", || lab.run(&["ls"]).stdout.is_empty().then_some(()));
     }
 }
 
@@ -253,7 +254,7 @@ fn inspect_explains_that_a_server_may_have_forgotten_a_hold() {
 #[test]
 fn a_foreign_holder_is_waited_for_and_not_broken() {
     let redis = Redis::start();
-    let lab = Lab::patient(redis.url());
+    let lab = Lab::patient(format!("{}?share_keys=true", redis.url()));
     redis.cli(&["SET", "k", "token of another", "PX", "3600000"]);
     let done = lab.run(&["run", "k", "--try", "--", "true"]);
     assert_eq!(done.code, Some(75), "{done:?}");
@@ -269,7 +270,7 @@ fn a_foreign_holder_is_waited_for_and_not_broken() {
 #[test]
 fn data_of_another_program_under_the_name_of_a_lock_is_named() {
     let redis = Redis::start();
-    let lab = Lab::patient(redis.url());
+    let lab = Lab::patient(format!("{}?share_keys=true", redis.url()));
     redis.cli(&["HSET", "user", "name", "x"]);
     redis.cli(&["SET", "report", "text"]);
     for (key, kind) in [("user", "is a hash and has no TTL"), ("report", "has no TTL")] {
@@ -294,7 +295,8 @@ fn data_of_another_program_under_the_name_of_a_lock_is_named() {
 /// lease of its place.
 #[test]
 fn a_waiter_in_line_tells_of_trouble_once() {
-    let (redis, lab) = over_redis();
+    let redis = Redis::start();
+    let lab = Lab::at(format!("{}?share_keys=true", redis.url()));
     redis.cli(&["SET", "k", "of another program"]);
     let mut command = lab.leasehold(&[&["run", "k"], &SHORT_LEASE[..], &["--", "true"]].concat());
     let waiter = Process::of(command.stderr(std::fs::File::create(lab.path("log")).unwrap()));
@@ -323,17 +325,16 @@ fn a_waiter_in_line_tells_of_trouble_once() {
 }
 
 #[test]
-fn a_server_that_evicts_gets_one_warning_and_is_accepted() {
-    let options = Redis::options().config("maxmemory", "100mb");
+fn a_new_server_with_the_settings_of_a_managed_service_needs_no_option() {
+    let options = Redis::options().stock().config("maxmemory", "100mb");
     let redis = options.config("maxmemory-policy", "volatile-lru").start();
-    let warnings = |url: String| {
-        let done = Lab::patient(url).run(&["run", "k", "--", "true"]);
-        assert_eq!(done.code, Some(0), "{done:?}");
-        done.stderr.matches("maxmemory-policy volatile-lru").count()
-    };
-    assert_eq!(warnings(redis.url()), 1);
-    redis.cli(&["ACL", "SETUSER", "app", "on", ">secret", "~*", "&*", "+@all", "-info"]);
-    assert_eq!(warnings(redis.url_as("app", "secret")), 0, "INFO is forbidden");
-    redis.cli(&["CONFIG", "SET", "maxmemory", "0"]);
-    assert_eq!(warnings(redis.url()), 0, "nothing is evicted without a limit");
+    let lab = Lab::patient(redis.url());
+    for wait in ["--try", "--wait=1s"] {
+        let done = lab.run(&["run", "k", wait, "--", "true"]);
+        assert_eq!((done.code, done.stderr.as_str()), (Some(0), ""), "{done:?}");
+        redis.cli(&["FLUSHALL"]);
+    }
+    let done = lab.run(&["once", "job", "--version", "v1", "--", "echo", "ran"]);
+    assert!(done.code != Some(0) && done.stdout.is_empty(), "{done:?}");
+    assert!(done.stderr.contains("appendonly yes"), "{done:?}");
 }

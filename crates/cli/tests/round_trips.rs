@@ -57,8 +57,8 @@ fn redis_needs_four_and_gets_few_hellos_and_no_scripts() {
     // The handshake has one `HELLO`, and a script that only shows that the others are loaded. Each
     // later script may carry another one, which asks for the role.
     assert!(calls("hello") <= calls("evalsha"), "{stats}");
-    // The only script that is sent in full is the short one that reads the eviction policy.
-    assert!(!stats.contains("cmdstat_script") && calls("eval") == 1, "{stats}");
+    // Only the scripts that read the server's settings and its life are sent in full.
+    assert!(!stats.contains("cmdstat_script") && calls("eval") == 2, "{stats}");
 }
 
 #[test]

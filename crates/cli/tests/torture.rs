@@ -155,12 +155,11 @@ fn the_mixed_workload_leaves_no_lock_and_no_record() {
     assert_eq!(done.code, Some(0), "{done:?}");
     assert_eq!(report["features"].as_array().unwrap().len(), 9, "{done:?}");
     assert!(report["reached"]["permit_grants"].as_u64() > Some(0), "{done:?}");
-    // The store itself remembers the last fencing token and version of a key for an hour.
-    let may_stay =
-        |key: &str| [":meta:", ":version:", ":tombstone:"].iter().any(|it| key.contains(it));
+    // The store itself remembers the last version of a record for an hour.
+    let may_stay = |key: &str| [":version:", ":tombstone:"].iter().any(|it| key.contains(it));
     // A deleted record is an empty one that expires a moment later.
     eventually("no lock and no record", || {
-        redis.cli(&["KEYS", "*"]).lines().all(may_stay).then_some(())
+        redis.keys().iter().all(|key| may_stay(key)).then_some(())
     });
 }
 
@@ -205,8 +204,8 @@ fn a_disturbance_that_fails_sometimes_passes_a_strict_run() {
 
 #[test]
 fn a_clean_run_warns_once_and_says_what_it_left_out() {
-    let redis = Redis::start();
-    redis.cli(&["CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "volatile-lru"]);
+    let evicting = Redis::options().config("maxmemory", "1gb");
+    let redis = evicting.config("maxmemory-policy", "volatile-lru").start_quorum(3);
     let options = ["--faults", "break", "--for", "1s", "--workers", "3"];
     let done = start(&Lab::at(redis.url()), &options).finish_slowly();
     assert_eq!(done.code, Some(0), "{done:?}");

@@ -71,6 +71,7 @@ impl Bench for Forgetful {
     fn sever<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, ()> {
         for server in self.servers.iter() {
             server.cli(&["DEL", key.as_str()]);
+            server.delete_lock(key.as_str());
         }
         futures::future::ready(()).boxed()
     }
@@ -128,14 +129,23 @@ async fn processes_exclude_each_other_while_redis_forgets() {
 const LOST: [&str; 2] = ["holders at once", "ended a hold before its deadline"];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_redis_that_forgets_without_grace_is_found_out() {
-    Forgetful::new("", forget).assert_found_out(Fault::Service, &LOST).await;
+async fn a_redis_that_hides_its_loss_is_found_out() {
+    let lose = |servers: &[Redis]| {
+        let locks =
+            "for _, name in ipairs(redis.call('KEYS', '*:meta:*')) do redis.call('DEL', name) end";
+        servers[0].cli(&["EVAL", locks, "0"]);
+    };
+    Forgetful::new("", lose).assert_found_out(Fault::Service, &LOST).await;
 }
 
 /// A program of somebody else deletes the key without looking whose lock it is.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_release_without_a_comparison_is_found_out() {
-    let delete = |servers: &[Redis]| drop(servers[0].cli(&["DEL", "only", "pool", "book"]));
+    let delete = |servers: &[Redis]| {
+        for key in ["only", "pool", "book"] {
+            servers[0].delete_lock(key);
+        }
+    };
     Forgetful::new("", delete).assert_found_out(Fault::Service, &LOST).await;
 }
 

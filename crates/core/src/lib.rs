@@ -46,7 +46,7 @@ pub use lease::{Lease, Timing, TimingError};
 pub use moment::Moment;
 pub use place::{Ahead, Left, Line, LineHead, Party, Place, Renewed, Together, Waiting};
 pub use rate::{Decision, Order, Quota, Rate, RateError, Taken};
-pub use record::{Provided, Reading, Record, RecordError, Version, Written};
+pub use record::{Importance, Provided, Reading, Record, RecordError, Version, Written};
 pub use table::Table;
 
 /// Runs the README's example as a doctest.

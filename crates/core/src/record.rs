@@ -13,6 +13,23 @@ use crate::{Claim, SessionId};
 pub struct Record {
     value: Arc<[u8]>,
     keep: Duration,
+    importance: Importance,
+}
+
+/// What losing a [`Record`] would cost. A store that keeps every write durably can ignore this.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Importance {
+    /// A store may evict the record, like that of a rate limiter or a history.
+    Expendable,
+    /// A store must not evict the record.
+    Normal,
+    /// Like `Completion`, but written before the work. A store that cannot make the record survive a
+    /// crash rejects it without writing it, so that the work does not start.
+    Start,
+    /// Work is repeated if the record is lost. A store always writes it, but reports success only
+    /// if it survives the crash of a server.
+    Completion,
 }
 
 /// An error from creating a [`Record`].
@@ -54,14 +71,26 @@ impl Record {
         if !(Self::MIN_KEEP..=Self::MAX_KEEP).contains(&keep) {
             return Err(RecordError::Keep { keep });
         }
-        Ok(Self { value: value.into(), keep })
+        Ok(Self { value: value.into(), keep, importance: Importance::Normal })
     }
 
     /// Returns an empty record with the minimum retention time. Write it over a record to delete
     /// that record.
     #[must_use]
     pub fn empty() -> Self {
-        Self { value: Arc::default(), keep: Self::MIN_KEEP }
+        Self { value: Arc::default(), keep: Self::MIN_KEEP, importance: Importance::Expendable }
+    }
+
+    /// Sets what losing the record would cost. The default is [`Importance::Normal`].
+    #[must_use]
+    pub fn with_importance(self, importance: Importance) -> Self {
+        Self { importance, ..self }
+    }
+
+    /// Returns what losing the record would cost.
+    #[must_use]
+    pub const fn importance(&self) -> Importance {
+        self.importance
     }
 
     /// Returns the contents.

@@ -23,7 +23,13 @@ pub fn slot(key: &str) -> u16 {
 /// in a different slot.
 #[must_use]
 pub fn tag(key: &str) -> &'static str {
-    let tag = trimmed(&TAGS[usize::from(slot(key))]);
+    tag_of_slot(slot(key))
+}
+
+/// Returns the [`tag`] of the keys in a slot.
+#[must_use]
+pub fn tag_of_slot(slot: u16) -> &'static str {
+    let tag = trimmed(&TAGS[usize::from(slot % SLOTS)]);
     std::str::from_utf8(tag).unwrap_or_default()
 }
 

@@ -405,7 +405,7 @@ impl Lock {
             return self.try_lock().await?.ok_or_else(busy);
         }
         let mut locking = pin!(self.lock());
-        if let Some(outcome) = self.handle.within(wait, &mut locking).await? {
+        if let Some(outcome) = self.handle.lock_within(wait, &mut locking).await? {
             return outcome;
         }
         let timed_out = self.handle.wait_timeout_error(

@@ -159,7 +159,7 @@ impl Client {
         }
         let last_grant = LastGrant::default();
         let mut locking = pin!(self.wait_for_all(&locks, &last_grant));
-        if let Some(outcome) = first.handle().within(wait, &mut locking).await? {
+        if let Some(outcome) = first.handle().lock_within(wait, &mut locking).await? {
             return outcome;
         }
         // `{:?}` escapes control characters, so that a hostile key cannot write to a terminal.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use leasehold_core::{Key, Provided, Reading, Record, Written};
+use leasehold_core::{Importance, Key, Provided, Reading, Record, Written};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::property::Property;
 use leasehold_store::store::Store;
@@ -62,7 +62,19 @@ pub(crate) fn record<T: Serialize>(kind: &str, body: &T, keep: Duration) -> Opti
     let envelope = Envelope { leasehold: kind.to_owned(), body };
     // Serializing strings, numbers and lists cannot fail.
     let bytes = serde_json::to_vec(&envelope).unwrap_or_default();
-    Record::new(&bytes, keep).ok()
+    Some(Record::new(&bytes, keep).ok()?.with_importance(importance_of(kind)))
+}
+
+/// Returns what it costs to lose a record of this kind, which may lack its format version.
+pub(crate) fn importance_of(kind: &str) -> Importance {
+    match kind.split('/').next().unwrap_or(kind) {
+        "job" | "idempotency" => Importance::Completion,
+        // A sequence number is recorded before its holder starts.
+        "newest" => Importance::Start,
+        "limiter" | "history" | "experience" | "experiences" | "incidents" | "actions"
+        | "watched" | "budget" => Importance::Expendable,
+        _ => Importance::Normal,
+    }
 }
 
 pub(crate) fn ensure_records(

@@ -39,9 +39,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 pub use leasehold_core::{
-    Claim, ClaimError, ClaimId, Enter, Fence, Fences, Key, Left, Line, LineHead, Moment, Order,
-    Place, Provided, Reading, Record, RecordError, Renewed, SessionId, Table, Taken, Terms, Timing,
-    Together, Version, Waiting, Written,
+    Claim, ClaimError, ClaimId, Enter, Fence, Fences, Importance, Key, Left, Line, LineHead,
+    Moment, Order, Place, Provided, Reading, Record, RecordError, Renewed, SessionId, Table, Taken,
+    Terms, Timing, Together, Version, Waiting, Written,
 };
 pub use leasehold_system::Lifeline;
 
@@ -434,6 +434,9 @@ pub struct Guarantees {
     /// Whether a healthy request may outlast the client's retry timeout. If so, the client keeps a
     /// slow renewal running alongside its retry, and uses the first response.
     pub answers_slowly: bool,
+    /// The longest [quarantine](Line::quarantine) that a client waits out instead of reporting it,
+    /// even for a try-lock. This is for a store in which every new server starts with one.
+    pub brief_quarantine: Duration,
 }
 
 impl Guarantees {
@@ -459,6 +462,7 @@ impl Guarantees {
             longest_line: usize::MAX,
             clock_uncertainty: Duration::ZERO,
             answers_slowly: false,
+            brief_quarantine: Duration::ZERO,
         }
     }
 

@@ -38,6 +38,7 @@ def redis_server() -> Iterator[int]:
         port = free.getsockname()[1]
     with tempfile.TemporaryDirectory() as folder:
         options = ["--bind", "127.0.0.1", "--port", str(port), "--save", "", "--dir", folder]
+        options += ["--appendonly", "yes"]
         command = ["setpriv", "--pdeathsig", "KILL", "redis-server", *options]
         server = subprocess.Popen(command, stdout=subprocess.DEVNULL)
         try:

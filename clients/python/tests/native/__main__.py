@@ -22,6 +22,7 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         command = ["setpriv", "--pdeathsig", "KILL", "redis-server", "--bind", "127.0.0.1"]
         command += ["--port", str(port), "--save", "", "--dir", folder]
+        command += ["--appendonly", "yes", "--appendfsync", "no"]
         server = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
         assert any("Ready to accept" in line for line in server.stdout), "Redis did not start"
         store = f"redis://127.0.0.1:{port}/NUMBER?timeout=20s"

@@ -6,7 +6,7 @@ mod replicated;
 
 use std::time::Duration;
 
-use leasehold_testbed::{Server, next_seed};
+use leasehold_testbed::{Redis, RedisSentinel, Server, next_seed};
 use serde_json::Value;
 
 use self::replicated::{ReplicatedPostgres, ReplicatedRedis};
@@ -26,10 +26,12 @@ fn check(name: &str, url: &str, options: &[&str], mut disturb: impl FnMut(u64)) 
     let seed = next_seed();
     let seconds = number("LEASEHOLD_TURMOIL_SECONDS").unwrap_or(10);
     let lab = Lab::at(url);
-    let mut command = lab.leasehold(&[&["torture", "--json", "--strict"], options].concat());
+    let mut command = lab.leasehold(&[&["torture", "--json"], options].concat());
+    let is_mixed = !options.contains(&"--workload");
+    command.args(is_mixed.then_some("--strict"));
     command.args(["--seed", &seed.to_string(), "--for", &format!("{seconds}s"), "--history"]);
     command.arg(std::env::temp_dir().join(format!("leasehold-turmoil-{name}-{seed}.txt")));
-    if let Some(previous) = std::env::var_os("LEASEHOLD_TURMOIL_PREVIOUS") {
+    if let Some(previous) = std::env::var_os("LEASEHOLD_TURMOIL_PREVIOUS").filter(|_| is_mixed) {
         command.arg("--previous").arg(previous);
     }
     let (mut running, mut turn) = (Process::of(&mut command), seed);
@@ -45,7 +47,8 @@ fn check(name: &str, url: &str, options: &[&str], mut disturb: impl FnMut(u64)) 
     assert_eq!(done.code, Some(0), "{done:?}");
     let report = done.json();
     println!("{name}: {report}");
-    assert!(report["reached"]["audits"].as_u64() > Some(0), "{done:?}");
+    let is_audited = report["reached"]["audits"].as_u64() > Some(0);
+    assert!(is_audited || !is_mixed, "{done:?}");
     assert!(!done.stderr.contains("could not delete"), "{done:?}");
     report
 }
@@ -57,6 +60,41 @@ const REPLICATED: [&str; 4] = ["--ttl", "2s", "--disturb", DISTURB];
 fn redis_keeps_the_rules() {
     let mut redis = ReplicatedRedis::start();
     check("redis", &redis.url(), &REPLICATED, |turn| redis.crash(turn.is_multiple_of(2)));
+}
+
+/// Rate limits may be evicted, so the mixed workload gets no eviction. A holder that is paused or cut
+/// off during a crash needs the `quarantine` option.
+#[test]
+fn redis_keeps_completed_work_with_default_settings() {
+    let mut redis = ReplicatedRedis::start();
+    let options = [&REPLICATED[..], &["--faults", "break,disturb"]].concat();
+    let url = redis.url_without_options();
+    check("redis-work", &url, &options, |turn| redis.crash(turn.is_multiple_of(2)));
+}
+
+const LOCKS_ONLY: [&str; 8] =
+    ["--ttl", "5s", "--workload", "locks", "--faults", "disturb", "--disturb", DISTURB];
+
+#[test]
+fn redis_keeps_its_locks_with_default_settings() {
+    let mut redis = ReplicatedRedis::start();
+    check("redis-locks", &redis.url_without_options(), &LOCKS_ONLY, |turn| match turn % 4 {
+        0 => redis.evict(),
+        1 => redis.flush(),
+        2 => redis.crash(false),
+        _ => redis.fail_over_with_lag(),
+    });
+}
+
+#[test]
+fn redis_keeps_its_locks_in_planned_failovers() {
+    let servers = RedisSentinel::start(&Redis::options());
+    // The sentinel rejects this until the last primary has become a replica.
+    check("redis-planned", &servers.url(), &LOCKS_ONLY, |_| {
+        servers.sentinel_cli(0, &["SENTINEL", "FAILOVER", "locks"]);
+    });
+    let promotions = servers.sentinel_cli(0, &["SENTINEL", "MASTER", "locks"]);
+    assert!(!promotions.contains("config-epoch\n0\n"), "{promotions}");
 }
 
 #[test]

@@ -28,25 +28,21 @@ fn assert_found(correct: &str, wrong: &str, verdict: &str) {
 #[test]
 fn a_key_that_the_fast_path_ignores_is_found() {
     assert_found(
-        "absent[2 * i], absent[2 * i + 1] = KEYS[5 * i - 4], KEYS[5 * i - 2]",
-        "absent[2*i],absent[2*i+1]=KEYS[i<count and 5*i-4 or 3],KEYS[5*i-2]",
+        "absent[2 * i], absent[2 * i + 1] = KEYS[6 * i - 4], KEYS[6 * i - 3]",
+        "absent[2*i],absent[2*i+1]=KEYS[i<count and 6*i-4 or 3],KEYS[6*i-3]",
         "two holders",
     );
 }
 
 #[test]
 fn a_renewal_of_an_expired_claim_is_found() {
-    assert_found(
-        "  if found == claim then\n    redis.call('PEXPIRE', K, ttl)",
-        "if found == claim or found == false then",
-        "A rule was broken",
-    );
+    assert_found("outcome[i], is_done = '0', false", "outcome[i] = '1'", "A rule was broken");
 }
 
 #[test]
 fn a_compare_and_set_without_a_version_is_found() {
     assert_found(
-        "elseif string.sub(redis.call('GET', KEYS[6]) or '', 1, 16) ~= ARGV[4] then",
+        "elseif string.sub(old or '', 1, 16) ~= ARGV[5] then",
         "elseif false then",
         "A rule was broken",
     );

@@ -29,6 +29,28 @@ impl ReplicatedRedis {
         format!("{}?replicas=1", self.primary.url_on(self.front.port()))
     }
 
+    pub(super) fn url_without_options(&self) -> String {
+        self.primary.url_on(self.front.port())
+    }
+
+    /// Evicts every key that has a TTL.
+    pub(super) fn evict(&self) {
+        self.primary.cli(&["CONFIG", "SET", "maxmemory-policy", "volatile-lru", "maxmemory", "1"]);
+        self.primary.cli(&["CONFIG", "SET", "maxmemory", "0"]);
+    }
+
+    pub(super) fn flush(&self) {
+        self.primary.cli(&["FLUSHALL"]);
+    }
+
+    /// Kills the primary, and fails over to a replica that lacks its last writes.
+    pub(super) fn fail_over_with_lag(&mut self) {
+        self.replica.cli(&["REPLICAOF", "NO", "ONE"]);
+        // sleep: the primary grants locks meanwhile.
+        std::thread::sleep(std::time::Duration::from_millis(500));
+        self.crash(true);
+    }
+
     /// Kills the primary. It comes back as the primary, or as the replica if it `fails_over`.
     pub(super) fn crash(&mut self, fails_over: bool) {
         self.primary.kill();

@@ -82,7 +82,9 @@ impl Site {
     pub(crate) fn start(store: Store) -> Self {
         match store {
             Store::Sqlite => Self::Sqlite(tempfile::tempdir().unwrap()),
-            Store::Redis => Self::Redis(Redis::start()),
+            Store::Redis => {
+                Self::Redis(Redis::options().stock().config("appendonly", "yes").start())
+            }
             Store::Redlock => Self::Redlock(Redis::options().start_quorum(3)),
             Store::Postgres => Self::Postgres(Postgres::start()),
             Store::Etcd => Self::Etcd(Etcd::start()),

@@ -193,7 +193,8 @@ impl Meter {
     }
 
     pub(super) fn record(&self) -> Option<Record> {
-        Record::new(self.text().as_bytes(), self.keep()).ok()
+        let record = Record::new(self.text().as_bytes(), self.keep()).ok()?;
+        Some(record.with_importance(crate::Importance::Expendable))
     }
 
     /// A zero `retry_after` means that the call is allowed. For `stock`, see [`Meter::peek`].

@@ -193,6 +193,8 @@ async fn a_hold_that_a_quarantine_hides_has_not_ended() {
     let url = format!("{}?quarantine=15m&timeout=1m", server.url());
     let client = || Client::builder().url(&url).ttl(Duration::from_mins(10)).build().unwrap();
     let grant = remembered(&sessions_of(client())).await;
+    let name = server.lock_key("k").unwrap();
+    let lock = server.cli(&["GET", &name]);
     server.cli(&["FLUSHALL"]);
     let sessions = sessions_of(client());
     sessions.renewed(&grant, clock::now() + grant.acts_for());
@@ -200,7 +202,7 @@ async fn a_hold_that_a_quarantine_hides_has_not_ended() {
     assert_eq!(sessions.state.lock().claims.len(), 1, "its holder may still act");
 
     // Even a mistaken check must not release the hold.
-    server.cli(&["SET", "k", &grant.claim_id().to_hex()]);
+    server.cli(&["SET", &name, &lock]);
     close_session(&sessions, grant).await;
-    assert_eq!(server.cli(&["EXISTS", "k"]), "1");
+    assert!(server.holder("k").is_some());
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use leasehold_core::job::{Purpose, Reason};
 use leasehold_core::schedule::{self as rule, Due, Period};
-use leasehold_core::{Fence, Provided, Version};
+use leasehold_core::{Fence, Importance, Provided, Version};
 use leasehold_store::error::Result;
 
 use super::pause::{self, Pause};
@@ -94,7 +94,8 @@ impl DueCheck {
         // No lock is needed: this write does not affect whether the job runs, and it fails if a
         // runner has written since our read.
         if let Some(state) = self.updated_state(job).filter(|_| is_skipped) {
-            let (provided, record) = (Provided::Unchanged(self.version), state.record());
+            let provided = Provided::Unchanged(self.version);
+            let record = state.record().with_importance(Importance::Normal);
             match records::write(handle, key, provided, &record).await {
                 Ok(true) => self.state = Some(state),
                 Ok(false) => {}

@@ -5,7 +5,7 @@
 //! skip its run.
 
 use leasehold_core::text::quoted;
-use leasehold_core::{Key, Provided};
+use leasehold_core::{Importance, Key, Provided};
 use leasehold_store::error::Result;
 
 use super::no_turn::utc;
@@ -57,9 +57,8 @@ pub(crate) async fn retry(
         };
         // This fails if a run has started since the read. A runner that has read the record but not
         // yet written it overwrites the retry, which at worst leaves another version failed.
-        if records::write(handle, job, Provided::Unchanged(snapshot.version), &state.record())
-            .await?
-        {
+        let record = state.record().with_importance(Importance::Start);
+        if records::write(handle, job, Provided::Unchanged(snapshot.version), &record).await? {
             let holder = handle.holder(job).await.ok().flatten();
             let when = match (snapshot.active_pause(), holder) {
                 (Some(_), _) => " after it has been resumed",

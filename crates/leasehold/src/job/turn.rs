@@ -10,7 +10,7 @@ use std::time::Duration;
 use std::{any, thread};
 
 use leasehold_core::job::{Outcome, WorkEnd};
-use leasehold_core::{Fence, Key, Moment, Provided};
+use leasehold_core::{Fence, Importance, Key, Moment, Provided};
 use leasehold_store::error::{ErrorKind, Result};
 use parking_lot::Mutex;
 
@@ -57,8 +57,9 @@ impl Turn {
         // work never runs. The release then records an interruption, so that this does not look
         // like a crash.
         let abandoned = state.clone().ended(began.0, Outcome::Interruption, None).record();
+        let abandoned = abandoned.with_importance(Importance::Start);
         guard.set_release_mode(ReleaseMode::AfterRecord(Box::new(abandoned)));
-        let certainty = guard.write(&state.record()).await?;
+        let certainty = guard.write(&state.record().with_importance(Importance::Start)).await?;
         let max_hold = guard.handle().settings().max_hold;
         let overrun = max_hold.map(|_| ended(&guard, &state, began, Outcome::Overrun, None));
         guard.entry().begin_run(overrun.as_ref().map(JobState::record));

@@ -17,7 +17,7 @@ use std::fmt;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use leasehold_core::{Fence, Provided, Record};
+use leasehold_core::{Fence, Importance, Provided, Record};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::property::Property;
 use serde_json::{Value, json};
@@ -307,7 +307,14 @@ async fn write(new: &Client, step: &Step) -> Result<()> {
     let record = match step.value() {
         [] => Record::empty(),
         value => Record::new(value, step.entry.left().max(Record::MIN_KEEP))
-            .map_err(|error| rejection(new, ErrorKind::Corrupt, error.to_string()).about(key))?,
+            .map_err(|error| rejection(new, ErrorKind::Corrupt, error.to_string()).about(key))?
+            .with_importance(
+                match records::importance_of(&records::primitive(value).unwrap_or_default()) {
+                    // A store that cannot keep the record must not get it.
+                    Importance::Completion => Importance::Start,
+                    other => other,
+                },
+            ),
     };
     let mut version = step.before.as_ref().and_then(|it| it.version);
     // Retry if the version changed only because the record expired or was deleted. A deleted record

@@ -224,7 +224,7 @@ impl Pool {
             return self.try_lock().await?.ok_or_else(busy);
         }
         let mut locking = pin!(self.first_grant());
-        if let Some(outcome) = handle.within(wait, &mut locking).await? {
+        if let Some(outcome) = handle.lock_within(wait, &mut locking).await? {
             return self.leave_others(outcome).await;
         }
         let wanted = self.members.iter().map(|member| (&**member.handle(), member.key()));

@@ -46,6 +46,7 @@ pub(crate) async fn drive_claims<C: Claimant>(
     let mut step = ClaimStep::Ask;
     // What to return on a timeout: the last known queue position, or else the last error.
     let mut so_far = None;
+    let mut outwaiting_since = None;
     let end = loop {
         let (may_stop, question) = (course.may_stop(&step), course.question());
         let event = tokio::select! {
@@ -61,6 +62,14 @@ pub(crate) async fn drive_claims<C: Claimant>(
                 }
             } => event,
         };
+        if let Ok(Event::Answered(End::Refused(ahead)) | Event::Waiting(Waiting { ahead, .. })) =
+            &event
+            && let Some(pause) = claimant.handle().outwait_quarantine(ahead, &mut outwaiting_since)
+        {
+            tokio::time::sleep(pause).await;
+            step = ClaimStep::Ask;
+            continue;
+        }
         let mut after = event.map(|event| course.after(event));
         if let Ok(ControlFlow::Break(End::Held(_))) = &after
             && let Err(error) = claimant.restore_lease().await

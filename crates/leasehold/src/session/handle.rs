@@ -419,6 +419,45 @@ impl Handle {
         ahead.quarantine().map_or(Ok(()), |left| Err(self.quarantined(attempt, left)))
     }
 
+    /// Returns how long to pause before requesting a claim again, if it is blocked only by a
+    /// [brief quarantine](leasehold_store::store::Guarantees::brief_quarantine). `since` is when the
+    /// claim first was.
+    pub(super) fn outwait_quarantine(
+        &self,
+        ahead: &Ahead,
+        since: &mut Option<Moment>,
+    ) -> Option<Duration> {
+        /// A store may extend its quarantine, or start one after another.
+        const MAX_QUARANTINES: u32 = 5;
+        let (left, now) = (ahead.quarantine()?, clock::now());
+        let brief = self.store().guarantees().brief_quarantine;
+        if left > brief || now.since(*since.get_or_insert(now)) >= brief * MAX_QUARANTINES {
+            return None;
+        }
+        *self.shared.outwaited_until.lock() = now + left;
+        // A queued claim must not expire meanwhile.
+        Some(left.min(self.settings().timing.renew_every()))
+    }
+
+    /// Like [`Handle::within`], for a lock request. A brief quarantine does not count against `wait`,
+    /// so that a short wait for a free lock succeeds on a new server.
+    pub(crate) async fn lock_within<F: Future + Unpin>(
+        &self,
+        wait: Duration,
+        mut locking: F,
+    ) -> Result<Option<F::Output>> {
+        let began = clock::now();
+        if let Some(outcome) = self.within(wait, &mut locking).await? {
+            return Ok(Some(outcome));
+        }
+        let ends = *self.shared.outwaited_until.lock();
+        if ends <= began {
+            return Ok(None);
+        }
+        let lost = ends.since(began).min(self.store().guarantees().brief_quarantine);
+        self.within(lost, locking).await
+    }
+
     pub(crate) fn quarantined(&self, attempt: &'static str, left: Duration) -> Error {
         quarantine::error(self.store().as_ref(), attempt, left)
     }

@@ -122,6 +122,8 @@ pub(crate) struct Shared {
     granted: AtomicU64,
     /// Notifies waiters with short leases that a renewal has restored the full TTL.
     renewed: Notify,
+    /// When the last brief quarantine that delayed a claim ends.
+    outwaited_until: Mutex<Moment>,
 }
 
 #[derive(Debug, Default)]
@@ -204,6 +206,7 @@ impl Shared {
             response_count: AtomicU64::new(0),
             granted: AtomicU64::new(0),
             renewed: Notify::new(),
+            outwaited_until: Mutex::new(Moment::ORIGIN),
         }
     }
 

@@ -47,6 +47,14 @@ impl ArgBuffer {
         for kind in keys::KINDS {
             self.add(|text| keys::write_aux_name(text, tag, kind, key));
         }
+        self.add(|text| keys::write_index(text, tag));
+    }
+
+    /// Adds the index of each key's slot.
+    pub(super) fn add_indexes<'a>(&mut self, keys: impl Iterator<Item = &'a Key>) {
+        for key in keys {
+            self.add(|text| keys::write_index(text, tag(key.as_str())));
+        }
     }
 
     pub(super) fn as_strs(&self) -> Vec<&str> {

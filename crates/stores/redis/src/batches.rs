@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use leasehold_core::{Claim, ClaimId, Key, Record};
+use leasehold_core::{Claim, Key, Record};
 use leasehold_store::batch::{BatchAnswers, Batches};
 use leasehold_store::error::ErrorKind;
 
@@ -13,7 +13,7 @@ use super::keys;
 use super::servers::Servers;
 use super::session::SessionTerms;
 use super::wire::answers::BatchEntry;
-use super::wire::{Failure, FailureExt as _, Sign, answers, scripts};
+use super::wire::{Confirm, Failure, FailureExt as _, Sign, answers, scripts};
 
 /// Larger batches save the server little time and delay the first response.
 const MAX_BATCH_SIZE: usize = 16;
@@ -22,8 +22,12 @@ const MAX_BATCH_SIZE: usize = 16;
 /// it if its key has a record.
 type EnteringClaim = (SessionTerms, Claim, u64, bool);
 
-/// A hold with its record and the record's retention in milliseconds.
-type SealingClaim = (ClaimId, Key, Record, String);
+/// A hold's key, and its argument for `leave.lua`.
+type LeavingClaim = (Key, String);
+
+/// A hold's key, its record, the record's retention in milliseconds, and its argument for
+/// `leave.lua`.
+type SealingClaim = (Key, Record, String, String);
 
 #[derive(Debug)]
 pub(super) struct RedisBatches {
@@ -31,7 +35,7 @@ pub(super) struct RedisBatches {
     /// Whether the server is a cluster or a cluster proxy, where a script is limited to one slot.
     has_slots: AtomicBool,
     pub(super) entering: Batches<EnteringClaim, BatchEntry, Sign>,
-    pub(super) leaving: Batches<(ClaimId, Key), (), Sign>,
+    pub(super) leaving: Batches<LeavingClaim, (), Sign>,
     pub(super) sealing: Batches<SealingClaim, (), Sign>,
 }
 
@@ -54,7 +58,8 @@ impl RedisBatches {
         request: u64,
         checks_record: bool,
     ) -> Result<Option<BatchEntry>, Failure> {
-        if !self.is_batchable(claim) {
+        // A freeze must not fail with a batch that no replica acknowledged.
+        if !self.is_batchable(claim) || terms.confirm() == Confirm::Freeze {
             return Ok(None);
         }
         let own = Arc::clone(self);
@@ -65,13 +70,17 @@ impl RedisBatches {
     }
 
     /// Returns `false` if the release must be sent individually.
-    pub(super) async fn leave(self: &Arc<Self>, claim: &Claim) -> Result<bool, Failure> {
+    pub(super) async fn leave(
+        self: &Arc<Self>,
+        claim: &Claim,
+        token: String,
+    ) -> Result<bool, Failure> {
         if !self.is_batchable(claim) {
             return Ok(false);
         }
         let own = Arc::clone(self);
         let send = |claims| own.leave_each(claims);
-        Ok(self.leaving.ask(claim.id, (claim.id, claim.key.clone()), send).await?.is_some())
+        Ok(self.leaving.ask(claim.id, (claim.key.clone(), token), send).await?.is_some())
     }
 
     /// Like [`RedisBatches::leave`], but also writes the key's record. An idle handle sends a batch
@@ -79,8 +88,7 @@ impl RedisBatches {
     pub(super) async fn seal(
         self: &Arc<Self>,
         claim: &Claim,
-        record: &Record,
-        keep: String,
+        request: SealingClaim,
         is_among_many: bool,
     ) -> Result<bool, Failure> {
         if !self.is_batchable(claim) {
@@ -88,7 +96,6 @@ impl RedisBatches {
         }
         let own = Arc::clone(self);
         let send = |claims| own.seal_each(claims);
-        let request = (claim.id, claim.key.clone(), record.clone(), keep);
         if !is_among_many {
             return Ok(Box::pin(send(vec![request])).await?.pop().flatten().is_some());
         }
@@ -105,13 +112,14 @@ impl RedisBatches {
         claims: Vec<EnteringClaim>,
     ) -> BatchAnswers<BatchEntry, Sign> {
         let each = || claims.iter().map(|(_, claim, ..)| &claim.key);
-        let mut buffer = ArgBuffer::with_capacity(6 * claims.len());
+        let mut buffer = ArgBuffer::with_capacity(7 * claims.len());
         buffer.add_each(each(), None);
         buffer.add_each(each(), Some("meta"));
         for (_, claim, request, _) in &claims {
             buffer.add(|text| keys::write_tombstone(text, &claim.key, *request));
         }
         buffer.add_each(each(), Some("line"));
+        buffer.add_indexes(each());
         let checking = claims.iter().filter(|(.., checks_record)| *checks_record);
         buffer.add_each(checking.map(|(_, claim, ..)| &claim.key), Some("record"));
         let key_count = buffer.count();
@@ -120,8 +128,7 @@ impl RedisBatches {
         }
         for alike in claims.chunk_by(|one, next| one.0 == next.0 && one.1.note == next.1.note) {
             let (terms, claim, ..) = &alike[0];
-            for number in [alike.len() as u128, terms.ttl().as_millis(), terms.memory().as_millis()]
-            {
+            for number in [alike.len() as u128, terms.ttl().as_millis()] {
                 buffer.add_number(number);
             }
             buffer.add(|text| keys::write_tail(text, terms.channel(), terms.owner(), &claim.note));
@@ -131,25 +138,31 @@ impl RedisBatches {
         });
         let buffer = buffer.as_strs();
         let (names, arguments) = buffer.split_at(key_count);
+        let is_work = claims.iter().any(|(_, claim, ..)| claim.is_unless_recorded());
+        let confirm =
+            claims.iter().map(|(terms, ..)| terms.confirm()).max().unwrap_or(Confirm::Nothing);
         let response = self.servers.request(names[0], async |route| {
+            if route.admit(is_work).await.is_err() {
+                // The server may still admit some of the claims.
+                return Ok(Vec::new());
+            }
             let enter = (&*scripts::ENTER_EACH, names, arguments);
             let read = |response| answers::entered_each(response, claims.len());
             let holds = |entry: &Option<BatchEntry>| matches!(entry, Some(BatchEntry::Held(_)));
-            route.run_replicated(enter, read, |entries| entries.iter().any(holds)).await
+            route.run_confirmed(confirm, enter, read, |entries| entries.iter().any(holds)).await
         });
         response.await.or_else(|failure| self.fall_back_if_rejected(failure))
     }
 
-    async fn leave_each(self: Arc<Self>, claims: Vec<(ClaimId, Key)>) -> BatchAnswers<(), Sign> {
+    async fn leave_each(self: Arc<Self>, claims: Vec<LeavingClaim>) -> BatchAnswers<(), Sign> {
+        let each = || claims.iter().map(|(key, _)| key);
         let mut buffer = ArgBuffer::with_capacity(3 * claims.len());
         for kind in [None, Some("meta")] {
-            buffer.add_each(claims.iter().map(|(_, key)| key), kind);
+            buffer.add_each(each(), kind);
         }
-        for (claim, ..) in &claims {
-            buffer.add(|text| claim.write_hex(text));
-        }
-        let buffer = buffer.as_strs();
-        let (names, tokens) = buffer.split_at(2 * claims.len());
+        buffer.add_indexes(each());
+        let names = &buffer.as_strs();
+        let tokens = &claims.iter().map(|(_, token)| token.as_str()).collect::<Vec<_>>();
         let response = self.servers.request(names[0], async |route| {
             let released = route.run(&scripts::LEAVE_EACH, names, tokens).await?;
             let released = answers::flags(released, claims.len())?;
@@ -159,23 +172,23 @@ impl RedisBatches {
     }
 
     async fn seal_each(self: Arc<Self>, claims: Vec<SealingClaim>) -> BatchAnswers<(), Sign> {
+        let each = || claims.iter().map(|(key, ..)| key);
         let mut buffer = ArgBuffer::with_capacity(5 * claims.len());
         for kind in [None, Some("meta"), Some("version"), Some("record")] {
-            buffer.add_each(claims.iter().map(|(_, key, ..)| key), kind);
+            buffer.add_each(each(), kind);
         }
-        for (claim, ..) in &claims {
-            buffer.add(|text| claim.write_hex(text));
-        }
-        let buffer = buffer.as_strs();
-        let (names, tokens) = buffer.split_at(4 * claims.len());
+        buffer.add_indexes(each());
+        let names = &buffer.as_strs()[..];
         let mut arguments = Vec::with_capacity(3 * claims.len());
-        for ((.., record, keep), token) in claims.iter().zip(tokens) {
+        for (_, record, keep, token) in &claims {
             arguments.extend([record.value(), keep.as_bytes(), token.as_bytes()]);
         }
         let response = self.servers.request(names[0], async |route| {
             let seal = (&*scripts::SEAL_EACH, names, &arguments[..]);
             let read = |response| answers::flags(response, claims.len());
-            let sealed = route.run_replicated(seal, read, |sealed| sealed.contains(&true)).await?;
+            let sealed = route
+                .run_confirmed(Confirm::Work, seal, read, |sealed| sealed.contains(&true))
+                .await?;
             Ok(sealed.into_iter().map(|is_sealed| is_sealed.then_some(())).collect())
         });
         response.await.or_else(|failure| self.fall_back_if_rejected(failure))

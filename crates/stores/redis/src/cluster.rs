@@ -114,6 +114,7 @@ impl Cluster {
             match failure.redirect() {
                 Some(Redirect::Moved(to)) => self.moved(slot, to, &at),
                 Some(Redirect::Ask(to)) if !asking => ask_target = Some(resolve_host(&at.host, to)),
+                Some(Redirect::Elsewhere) => _ = self.replaced(&at, slot, until).await,
                 Some(_) => {}
                 None if failure.is_unavailable() => {
                     if retries > 0
@@ -152,7 +153,7 @@ impl Cluster {
     }
 
     async fn serving(self: &Arc<Self>, slot: u16, until: Moment) -> Result<Member, Failure> {
-        let known = || self.state.lock().topology.as_ref()?.serving(slot).cloned();
+        let known = || self.node_of(slot);
         if let Some(node) = known() {
             return Ok(node);
         }
@@ -166,6 +167,11 @@ impl Cluster {
                 format!("no cluster node serves slot {slot}. Run `redis-cli --cluster check`");
             Failure::new(ErrorKind::Unavailable, detail)
         })
+    }
+
+    /// Returns the node that served `slot` when the topology was last read.
+    pub(super) fn node_of(&self, slot: u16) -> Option<Member> {
+        self.state.lock().topology.as_ref()?.serving(slot).cloned()
     }
 
     pub(super) async fn primaries(self: &Arc<Self>) -> Result<Vec<Arc<Connection>>, Failure> {
@@ -196,11 +202,11 @@ impl Cluster {
 
 /// Allows only one background task of a kind. It is released on drop, because the task's runtime
 /// may shut down first.
-struct BackgroundTaskGuard(Arc<AtomicBool>);
+pub(super) struct BackgroundTaskGuard(Arc<AtomicBool>);
 
 impl BackgroundTaskGuard {
     /// Returns `None` if another task is running.
-    fn take(taken: &Arc<AtomicBool>) -> Option<Self> {
+    pub(super) fn take(taken: &Arc<AtomicBool>) -> Option<Self> {
         (!taken.swap(true, Ordering::AcqRel)).then(|| Self(Arc::clone(taken)))
     }
 }

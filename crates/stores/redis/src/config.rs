@@ -24,6 +24,8 @@ const QUARANTINE_RANGE: RangeInclusive<Duration> = Duration::from_secs(1)..=Timi
 pub(crate) const SERVER_OPTIONS: &[&str] = &[
     "timeout",
     "replicas",
+    "durability",
+    "share_keys",
     "quarantine",
     "ca",
     "cert",
@@ -33,12 +35,23 @@ pub(crate) const SERVER_OPTIONS: &[&str] = &[
 ];
 /// Clusters do not support `quarantine`, because a node can take over slots from one that lost
 /// their locks.
-const CLUSTER_OPTIONS: &[&str] =
-    &["timeout", "replicas", "ca", "cert", "key", "password_file", "credentials_file"];
+const CLUSTER_OPTIONS: &[&str] = &[
+    "timeout",
+    "replicas",
+    "durability",
+    "share_keys",
+    "ca",
+    "cert",
+    "key",
+    "password_file",
+    "credentials_file",
+];
 /// A Unix socket URL has no room for credentials, so it takes them as options.
 const SOCKET_OPTIONS: &[&str] = &[
     "timeout",
     "replicas",
+    "durability",
+    "share_keys",
     "quarantine",
     "db",
     "user",
@@ -50,6 +63,8 @@ const SOCKET_OPTIONS: &[&str] = &[
 const SENTINEL_OPTIONS: &[&str] = &[
     "timeout",
     "replicas",
+    "durability",
+    "share_keys",
     "quarantine",
     "ca",
     "cert",
@@ -100,9 +115,14 @@ pub struct Config {
     pub timeout: Duration,
     /// How many replicas must acknowledge a grant or a renewal.
     pub(super) replicas: u32,
-    /// How long a server that may have lost locks grants no new ones. No TTL may be longer.
+    /// Whether completed work is confirmed even if a crash would lose its record.
+    pub(super) accepts_loss: bool,
+    /// Whether each lock is mirrored into the Redis key of the same name, for other libraries.
+    pub(super) shares_keys: bool,
+    /// How long a server that may have lost locks grants no new ones. No TTL may be longer. Without
+    /// it, the Redis store has a brief quarantine.
     pub quarantine: Option<Duration>,
-    /// Shared by all servers of a store, so that the warning is logged once.
+    /// Shared by all servers of a Redlock, so that the warning is logged once.
     pub(super) warned_of_eviction: Arc<AtomicBool>,
 }
 
@@ -286,6 +306,11 @@ impl Config {
         let timeout = options.duration("timeout", TIMEOUT_RANGE)?.unwrap_or(DEFAULT_TIMEOUT);
         let replicas = options.number("replicas", 0..=MAX_REPLICAS)?.unwrap_or(0);
         let quarantine = options.duration("quarantine", QUARANTINE_RANGE)?;
+        let accepts_loss =
+            options.read("durability", "`none`", |text| (text == "none").then_some(()))?.is_some();
+        let shares_keys = options
+            .read("share_keys", "`true` or `false`", |text| text.parse().ok())?
+            .unwrap_or(false);
         let scheme = url.scheme.to_owned();
         let secure = url.secure;
         let warned_of_eviction = Arc::default();
@@ -298,6 +323,8 @@ impl Config {
             database,
             timeout,
             replicas,
+            accepts_loss,
+            shares_keys,
             quarantine,
             warned_of_eviction,
         })

@@ -165,6 +165,7 @@ impl Redis {
         for ended in self.inbox.expect(session, claim) {
             self.forget(ended);
         }
+        self.watch.start();
     }
 
     /// Fails if the key is reserved or the session is closed.
@@ -217,7 +218,6 @@ impl Redis {
         let key_count = buffer.count();
         buffer.add(|text| claim.id.write_hex(text));
         buffer.add_number(terms.ttl().as_millis());
-        buffer.add_number(terms.memory().as_millis());
         let wake_channel = self.servers.wake_channel(terms, &claim.key);
         buffer.add(|text| keys::write_tail(text, &wake_channel, terms.owner(), &claim.note));
         // A mutex omits the arguments that match the script's defaults.
@@ -235,10 +235,13 @@ impl Redis {
         let buffer = buffer.as_strs();
         let (names, arguments) = buffer.split_at(key_count);
         let response = self.servers.request(claim.key.as_str(), async |route| {
+            if enter != Enter::Stay {
+                route.admit(claim.is_unless_recorded()).await?;
+            }
             let enter = (&*scripts::ENTER, names, arguments);
             let held = |entered: &Entered| matches!(entered, Entered::Held(_));
             let read = |response| answers::entered(response, route.quarantine());
-            route.run_replicated(enter, read, held).await
+            route.run_confirmed(terms.confirm(), enter, read, held).await
         });
         response.await
     }
@@ -252,7 +255,7 @@ impl Redis {
     ) -> Result<EnteredAll, Failure> {
         let names = claims.iter().flat_map(|claim| keys::names(&claim.key));
         let names: Vec<_> = names.chain([tombstone.to_owned()]).collect();
-        let mut arguments = vec![terms.millis(), terms.memory().as_millis().to_string()];
+        let mut arguments = vec![terms.millis()];
         for claim in claims {
             let wake_channel = self.servers.wake_channel(terms, &claim.key);
             let tail = keys::tail(&wake_channel, terms.owner(), &claim.note);
@@ -260,10 +263,11 @@ impl Redis {
             arguments.extend([claim.id.to_hex(), tail, units, limit]);
         }
         let response = self.servers.request(first.key.as_str(), async |route| {
+            route.admit(false).await?;
             let enter = (&*scripts::ENTER_ALL, &names[..], &arguments[..]);
             let read = |response| answers::entered_all(response, claims.len(), route.quarantine());
             let held = |entered: &EnteredAll| matches!(entered, EnteredAll::Held(_));
-            route.run_replicated(enter, read, held).await
+            route.run_confirmed(terms.confirm(), enter, read, held).await
         });
         response.await
     }

@@ -26,6 +26,7 @@ impl Examine for Redis {
 async fn servers(servers: &Servers) -> Result<Examination, Failure> {
     let mut found = Examination::default();
     let all = servers.all().await?;
+    servers.outwait_brief_quarantine(&all).await;
     let (mut whole, mut queried) = (None, servers.config());
     for one in &all {
         let config = one.config();
@@ -96,7 +97,7 @@ pub async fn server(
 ) -> Result<(Examined, Vec<Finding>, Facts), Failure> {
     let timeout = config.timeout;
     let measured = Examined::new(name).measure(|| within(timeout, wire.time())).await?;
-    let facts = Facts::read(wire, timeout).await?;
+    let facts = Facts::read(wire, config).await?;
     let findings = facts.evaluate().into_iter().map(|finding| with_quarantine(finding, config));
     let mut findings: Vec<_> = findings.collect();
     if let Some(quarantine) = wire.quarantine() {

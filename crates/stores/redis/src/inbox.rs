@@ -7,6 +7,7 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use foldhash::HashMap;
+use leasehold_core::slot::slot;
 use leasehold_core::waiter::LONG_TTL;
 use leasehold_core::{Claim, ClaimId, Fence, Key, Moment, Place, SessionId, Timing};
 use leasehold_store::clock;
@@ -16,7 +17,7 @@ use parking_lot::Mutex;
 
 use super::keys;
 use super::session::SessionTerms;
-use super::wire::{ForgottenHold, Listener, Stake};
+use super::wire::{Confirm, ForgottenHold, Listener, Stake};
 
 /// Closed sessions are remembered so that a late `enter` cannot use one.
 const MAX_CLOSED_SESSIONS: usize = 256;
@@ -29,12 +30,24 @@ const STALE_MARGIN: Duration = Duration::from_mins(1);
 
 const CHANNEL_PREFIX: &str = "leasehold:wake:";
 
+/// A detached hold may have been released through another process, and restoring it would then block
+/// its key for a TTL. Without the `quarantine` option, longer ones are left to the server's data.
+const MAX_RESTORED_DETACHED_TTL: Duration = Duration::from_mins(1);
+
+/// Whether the URL has the `quarantine` option.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum QuarantineKind {
+    Brief,
+    Strict,
+}
+
 /// One store handle's sessions, claims and pending notifications.
 #[derive(Debug, Default)]
 pub struct Inbox {
     pub mailbox: Mailbox,
     pub pace: Pace,
-    restores_holds: bool,
+    /// `None` for Redlock, which restores no holds.
+    quarantine: Option<QuarantineKind>,
     state: Mutex<InboxState>,
 }
 
@@ -83,17 +96,25 @@ struct KnownClaim {
     held: Option<Fence>,
     /// No later than the send time of the last acknowledged request that extended the lease.
     sent: Moment,
+    /// Whether this handle has asked for a short lease while the claim waited.
+    was_shortened: bool,
+    /// Whether this handle restores the hold if the server loses it.
+    is_restored: bool,
 }
 
 impl KnownClaim {
     fn ttl(&self) -> Duration {
-        SessionTerms::of(&self.session).map_or(Duration::ZERO, |terms| terms.ttl())
+        SessionTerms::ttl_in(&self.session).unwrap_or_default()
     }
 
     /// Whether the lease is certainly still valid. After its deadline, another client may have held
     /// the lock.
     fn is_before_deadline(&self) -> bool {
         clock::now() < self.sent + Timing::trusted(self.ttl())
+    }
+
+    fn needs_restoring(&self) -> bool {
+        self.is_restored && self.held.is_some() && self.is_before_deadline()
     }
 
     /// A claim becomes stale if the server was unreachable for longer than the TTL, so that no
@@ -129,8 +150,8 @@ impl Drop for OpeningSession<'_> {
 }
 
 impl Inbox {
-    pub(super) fn new(restores_holds: bool) -> Self {
-        Self { restores_holds, ..Self::default() }
+    pub(super) fn new(quarantine: QuarantineKind) -> Self {
+        Self { quarantine: Some(quarantine), ..Self::default() }
     }
 
     /// Starts receiving messages for a new session.
@@ -205,9 +226,14 @@ impl Inbox {
             Some(known) if now < known.sent + known.ttl() => known.sent,
             _ => now,
         };
+        let was_shortened = state.claims.get(&claim.id).is_some_and(|known| known.was_shortened);
         state.remove(claim.id);
+        let is_restored = match state.registered.get(SessionTerms::channel_in(session)) {
+            Some((_, terms)) => self.restores(terms),
+            None => SessionTerms::of(session).is_some_and(|terms| self.restores(&terms)),
+        };
         let (session, claim) = (session.clone(), claim.clone());
-        state.insert(KnownClaim { session, claim, held: None, sent });
+        state.insert(KnownClaim { session, claim, held: None, sent, was_shortened, is_restored });
         if state.claims.len() < state.sweep_threshold {
             return Vec::new();
         }
@@ -215,6 +241,16 @@ impl Inbox {
         let ended: Vec<_> = ended.map(|(claim, _)| *claim).collect();
         state.sweep_threshold = MIN_SWEEP_THRESHOLD.max((state.claims.len() - ended.len()) * 2);
         ended
+    }
+
+    fn restores(&self, terms: &SessionTerms) -> bool {
+        match (self.quarantine, terms.confirm()) {
+            (None, _) | (_, Confirm::Freeze) => false,
+            (Some(QuarantineKind::Brief), Confirm::Detached) => {
+                terms.ttl() <= MAX_RESTORED_DETACHED_TTL
+            }
+            _ => true,
+        }
     }
 
     /// Records that the claim is notified on `channel`, in addition to its session's channel.
@@ -271,6 +307,37 @@ impl Inbox {
         self.state.lock().claims.get(&claim).is_none_or(KnownClaim::is_before_deadline)
     }
 
+    /// Whether this handle knows that the claim holds, and that its lease is still valid.
+    pub(super) fn surely_holds(&self, claim: ClaimId) -> bool {
+        let state = self.state.lock();
+        state
+            .claims
+            .get(&claim)
+            .is_some_and(|known| known.held.is_some() && known.is_before_deadline())
+    }
+
+    pub(super) fn shortening(&self, claim: ClaimId) {
+        if let Some(known) = self.state.lock().claims.get_mut(&claim) {
+            known.was_shortened = true;
+        }
+    }
+
+    /// Whether any claim may need restoring, now or after its grant.
+    pub(super) fn has_claims(&self) -> bool {
+        self.state
+            .lock()
+            .claims
+            .values()
+            .any(|known| known.is_restored && known.is_before_deadline())
+    }
+
+    /// Returns the slots of up to `most` holds to restore, chosen at random.
+    pub(super) fn slots_of_holds(&self, most: usize) -> Vec<u16> {
+        let state = self.state.lock();
+        let held = state.claims.values().filter(|known| known.needs_restoring());
+        held.take(most).map(|known| slot(known.claim.key.as_str())).collect()
+    }
+
     pub(super) fn amended(&self, claim: &Claim) {
         if let Some(known) = self.state.lock().claims.get_mut(&claim.id)
             && known.held.is_some()
@@ -289,7 +356,9 @@ impl Listener for Inbox {
     fn stake(&self) -> Stake {
         let state = self.state.lock();
         let ttl = state.registered.values().map(|(_, terms)| terms.ttl()).min();
-        Stake { ttl, listens: !state.claims.is_empty() }
+        let restores = self.quarantine == Some(QuarantineKind::Brief)
+            && state.claims.values().any(KnownClaim::needs_restoring);
+        Stake { ttl, listens: !state.claims.is_empty(), restores }
     }
 
     fn pace(&self) -> Pace {
@@ -299,7 +368,7 @@ impl Listener for Inbox {
     fn held(&self) -> Vec<ForgottenHold> {
         let state = self.state.lock();
         let held = state.claims.values().filter_map(|known| {
-            let terms = SessionTerms::of(&known.session).filter(|_| known.is_before_deadline())?;
+            let terms = SessionTerms::of(&known.session).filter(|_| known.needs_restoring())?;
             Some(ForgottenHold { terms, claim: known.claim.clone(), fence: known.held? })
         });
         held.collect()
@@ -315,7 +384,8 @@ impl Listener for Inbox {
                     // A grant with a shortened lease may expire, and must not be restored
                     // afterwards. Withhold the token so that the waiter sends another request,
                     // which resets its TTL.
-                    fence.take_if(|_| self.restores_holds && known.ttl() > LONG_TTL);
+                    let is_strict = self.quarantine == Some(QuarantineKind::Strict);
+                    fence.take_if(|_| known.was_shortened || (is_strict && known.ttl() > LONG_TTL));
                     known.held = fence.or(known.held);
                 }
                 self.mailbox.tell(claim, fence.map(Place::Held));
@@ -435,7 +505,7 @@ mod tests {
     #[test]
     fn the_knowledge_about_a_claim_is_small() {
         let size = size_of::<KnownClaim>();
-        assert!(size <= 120, "{size} bytes");
+        assert!(size <= 128, "{size} bytes");
     }
 
     /// A gateway with thousands of holds must not scan them all on every release.

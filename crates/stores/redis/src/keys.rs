@@ -4,7 +4,7 @@
 use std::fmt::{self, Write as _};
 use std::time::Duration;
 
-use leasehold_core::slot::tag;
+use leasehold_core::slot::{slot, tag, tag_of_slot};
 use leasehold_core::{ClaimId, Fence, Key, Note, Party};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
@@ -13,15 +13,34 @@ const AUX_PREFIX: &str = "leasehold:{";
 /// The kinds of auxiliary keys in [`names`], in order.
 pub(super) const KINDS: [&str; 4] = ["meta", "line", "wait", "hold"];
 
-/// The Redis keys for one lock: the key itself, its metadata (the last grant and fencing token),
-/// its queue, the queued claims' data, and its shared holders.
-pub(super) fn names(key: &Key) -> [String; 5] {
+/// The Redis keys for one lock: the plain key, its metadata (the holder and the last fencing token),
+/// its queue, the queued claims' data, its shared holders, and its slot's index.
+pub(super) fn names(key: &Key) -> [String; 6] {
     let [meta, line, wait, hold] = KINDS.map(|kind| name_beside(key, kind));
-    [key.as_str().to_owned(), meta, line, wait, hold]
+    [key.as_str().to_owned(), meta, line, wait, hold, index_of(key)]
 }
 
 pub(super) fn names_of_record(key: &Key) -> [String; 2] {
     [name_beside(key, "record"), name_beside(key, "version")]
+}
+
+pub(super) fn record_and_index(key: &Key) -> [String; 2] {
+    [name_beside(key, "record"), index_of(key)]
+}
+
+fn index_of(key: &Key) -> String {
+    index_of_slot(slot(key.as_str()))
+}
+
+/// Returns the name of the sorted set with a slot's deadlines and its last fencing token.
+pub(super) fn index_of_slot(slot: u16) -> String {
+    let mut name = String::with_capacity(24);
+    write_index(&mut name, tag_of_slot(slot));
+    name
+}
+
+pub(super) fn write_index(text: &mut String, tag: &str) {
+    text.extend([AUX_PREFIX, tag, "}:due"]);
 }
 
 /// Returns the name of an auxiliary key in the same slot as `key`. Kinds that store claims have
@@ -48,6 +67,12 @@ pub(super) fn name_of_tombstone(key: &Key, request: u64) -> String {
     let mut name = String::with_capacity(48);
     write_tombstone(&mut name, key, request);
     name
+}
+
+/// Returns a lock's [`names`], and the tombstone that keeps a revoked hold from being restored.
+pub(super) fn names_with_tombstone(key: &Key, claim: ClaimId) -> Vec<String> {
+    let tombstone = format!("{AUX_PREFIX}{}}}:tombstone:{}", tag(key.as_str()), claim.to_hex());
+    names(key).into_iter().chain([tombstone]).collect()
 }
 
 pub(super) fn write_tombstone(text: &mut String, key: &Key, request: u64) {
@@ -102,15 +127,6 @@ pub(super) fn write_tail(text: &mut String, channel: &str, owner: &str, note: &N
     let _ = write!(text, " {} ", owner.len());
     text.extend([owner, note.as_str()]);
 }
-
-/// Parses the holder from a key's metadata. `left` is the key's remaining TTL.
-pub(super) fn holder(memory: &[u8], now: u64, left: Option<Duration>) -> Option<Party> {
-    // The second character says whether there may be a queue. The last fencing token follows.
-    let is_ours = memory.starts_with(b"1- ") || memory.starts_with(b"1+ ");
-    grant(memory.get(GRANT_OFFSET..).filter(|_| is_ours)?, now, left)
-}
-
-const GRANT_OFFSET: usize = 20;
 
 /// Parses a grant in the format shared with Redlock. `left` is its remaining TTL.
 pub fn grant(text: &[u8], now: u64, left: Option<Duration>) -> Option<Party> {
@@ -168,18 +184,16 @@ pub fn claim(text: &[u8]) -> Option<ClaimId> {
 
 #[cfg(test)]
 mod tests {
-    use leasehold_core::slot::slot;
-
     use super::*;
 
     #[test]
     fn a_name_leads_back_to_its_key_and_to_no_other() {
         for text in ["k", "a}b", "{}x", "{u}:1", "a b", "a\nb", "*?[x]\\", "}:meta:x", "ключ"] {
             let key = Key::new(text).unwrap();
-            let [_, meta, line, wait, hold] = names(&key);
+            let [_, meta, line, wait, hold, index] = names(&key);
             let [record, version] = names_of_record(&key);
             let channel = in_slot_of(&key, "x");
-            for beside in [&meta, &line, &wait, &hold, &record, &version, &channel] {
+            for beside in [&meta, &line, &wait, &hold, &record, &version, &channel, &index] {
                 assert_eq!(slot(beside), slot(text), "{text:?} and {beside:?}");
             }
             for (kind, name) in [("meta", &meta), ("line", &line), ("record", &record)] {
@@ -211,31 +225,16 @@ mod tests {
 
     #[test]
     fn a_foreign_memory_is_no_holder() {
-        let good = b"1- 0000000000000019 17 5 1000 000102030405060708090a0b0c0d0e0f ab 2 menote with spaces";
-        let party = holder(good, 10, None).unwrap();
+        let good = b"17 5 1000 000102030405060708090a0b0c0d0e0f ab 2 menote with spaces";
+        let party = grant(good, 10, None).unwrap();
         assert_eq!((party.owner.as_str(), party.note.as_str()), ("me", "note with spaces"));
         assert_eq!(
             (party.fence, party.age),
             (Some(Fence::new(17)), Some(Duration::from_micros(5)))
         );
         for end in 0..good.len() - "note with spaces".len() - 2 {
-            assert_eq!(holder(&good[..end], 10, None), None, "{end}");
+            assert_eq!(grant(&good[..end], 10, None), None, "{end}");
         }
-        assert_eq!(
-            holder(
-                b"1- 0000000000000019 17 5 1000 000102030405060708090a0b0c0d0e0f ab 99 me",
-                10,
-                None
-            ),
-            None
-        );
-        assert_eq!(
-            holder(
-                b"2- 0000000000000019 17 5 1000 000102030405060708090a0b0c0d0e0f ab 2 me",
-                10,
-                None
-            ),
-            None
-        );
+        assert_eq!(grant(b"17 5 1000 000102030405060708090a0b0c0d0e0f ab 99 me", 10, None), None);
     }
 }

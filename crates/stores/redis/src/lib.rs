@@ -22,6 +22,7 @@ mod requests;
 mod servers;
 pub mod session;
 mod store;
+mod watch;
 pub mod wire;
 
 // `leasehold` exports this module as `leasehold::stores::redis`.
@@ -41,15 +42,15 @@ use leasehold_store::store::{Guarantees, LeaseScope, Store};
 
 use self::batches::RedisBatches;
 use self::config::Config;
-use self::inbox::Inbox;
+use self::inbox::{Inbox, QuarantineKind};
 use self::late::Tombstones;
 use self::servers::Servers;
+use self::watch::Watch;
 
 /// The README explains the conditions for these properties.
 const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
-    Property::ForeignClients,
     Property::Line,
     Property::Wakes,
     Property::Counting,
@@ -130,8 +131,8 @@ fn open(url: &str, provider: Option<&CredentialsProvider>) -> Result<Arc<dyn Sto
 /// A lock store backed by a Redis server or cluster.
 ///
 /// Clones share one connection (in a cluster, two per node). The store connects on the first
-/// request, and reconnects if the connection closes or the server stops responding. With
-/// `replicas=`, it opens up to eight more connections for requests that wait for replication.
+/// request, and reconnects if the connection closes or the server stops responding. If the
+/// server has replicas, it opens up to eight more connections for requests that wait for them.
 ///
 /// ```no_run
 /// # async fn example() -> leasehold::Result<()> {
@@ -148,6 +149,7 @@ pub struct Redis {
     inbox: Arc<Inbox>,
     batches: Arc<RedisBatches>,
     tombstones: Arc<Tombstones>,
+    watch: Arc<Watch>,
 }
 
 impl Redis {
@@ -168,9 +170,12 @@ impl Redis {
     }
 
     fn of(config: Config) -> Self {
-        let inbox = Arc::new(Inbox::new(config.quarantine.is_some()));
+        let quarantine =
+            config.quarantine.map_or(QuarantineKind::Brief, |_| QuarantineKind::Strict);
+        let inbox = Arc::new(Inbox::new(quarantine));
         let servers = Arc::new(Servers::new(config, &inbox));
-        Self { batches: RedisBatches::new(&servers), servers, inbox, tombstones: Arc::default() }
+        let (batches, watch) = (RedisBatches::new(&servers), Watch::new(&servers, &inbox));
+        Self { servers, inbox, batches, tombstones: Arc::default(), watch }
     }
 }
 

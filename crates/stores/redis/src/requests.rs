@@ -9,14 +9,15 @@ use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use leasehold_core::rate::Numbers;
 use leasehold_core::waiter::LEASE;
 use leasehold_core::{
-    Claim, ClaimId, Fences, Key, Left, LineHead, Order, Provided, Reading, Record, Taken,
+    Claim, ClaimId, Fences, Importance, Key, Left, LineHead, Order, Provided, Reading, Record,
+    Taken,
 };
 use leasehold_store::clock;
 
 use super::arg_buffer::ArgBuffer;
 use super::session::SessionTerms;
 use super::wire::scripts::{self, Script};
-use super::wire::{Failure, FailureExt as _, answers};
+use super::wire::{BRIEF_QUARANTINE, Confirm, Failure, FailureExt as _, answers};
 use super::{Redis, keys};
 
 pub(super) const MAX_CONCURRENT_REQUESTS: usize = 256;
@@ -30,14 +31,22 @@ impl Redis {
         key: &Key,
         arguments: &[&str],
     ) -> Result<Vec<u8>, Failure> {
-        let (mut buffer, mut steps) =
-            (ArgBuffer::with_capacity(5), answers::MultiCallResult::default());
+        let mut buffer = ArgBuffer::with_capacity(6);
         buffer.add_names(key);
-        let names = buffer.as_strs();
+        self.run_steps(script, &buffer.as_strs(), arguments).await
+    }
+
+    async fn run_steps(
+        &self,
+        script: &Script,
+        names: &[&str],
+        arguments: &[&str],
+    ) -> Result<Vec<u8>, Failure> {
+        let mut steps = answers::MultiCallResult::default();
         loop {
             let response = self
                 .servers
-                .request(key.as_str(), async |route| route.run(script, &names, arguments).await);
+                .request(names[0], async |route| route.run(script, names, arguments).await);
             if let Some(found) = steps.on_response(response.await)? {
                 return Ok(found);
             }
@@ -65,7 +74,7 @@ impl Redis {
         self.batches.entering.outwait(claim.id).await;
         let in_flight = self.batches.leaving.begin();
         let is_batched = in_flight.is_among_many && self.tombstones.due(claim.id).is_none();
-        if is_batched && self.batches.leave(claim).await? {
+        if is_batched && self.batches.leave(claim, self.releasing(claim.id)).await? {
             self.forget(claim.id);
             return Ok(Left::Released);
         }
@@ -73,10 +82,21 @@ impl Redis {
         Box::pin(self.send_leave(claim.id, &claim.key)).await
     }
 
+    /// Returns the argument that names a claim in a release. If the lease is known to be valid, it is
+    /// the start of an uncontended mutex's metadata, and the script need not read the clock.
+    fn releasing(&self, claim: ClaimId) -> String {
+        let mut text = String::with_capacity(35);
+        if self.inbox.surely_holds(claim) {
+            text.push_str("2- ");
+        }
+        claim.write_hex(&mut text);
+        text
+    }
+
     pub(super) async fn send_leave(&self, claim: ClaimId, key: &Key) -> Result<Left, Failure> {
         let _hurry = (!self.inbox.is_waiting(claim)).then(|| self.inbox.pace.hurry());
         self.write_tombstones(claim).await?;
-        let found = self.run_to_completion(&scripts::LEAVE, key, &[&claim.to_hex()]).await?;
+        let found = self.run_to_completion(&scripts::LEAVE, key, &[&self.releasing(claim)]).await?;
         let left = answers::left(&found)?;
         self.forget(claim);
         Ok(left)
@@ -101,7 +121,8 @@ impl Redis {
         count: NonZeroU32,
     ) -> Result<Option<Fences>, Failure> {
         let names = keys::names(&claim.key);
-        let quarantine_length = self.servers.config().quarantine.unwrap_or_default().as_millis();
+        let quarantine_length =
+            self.servers.config().quarantine.unwrap_or(BRIEF_QUARANTINE).as_millis();
         let response = self.servers.request(claim.key.as_str(), async |route| {
             let quarantine = route.live.wire.quarantine();
             let (end, quarantine_length) =
@@ -113,16 +134,16 @@ impl Redis {
                 quarantine_length.to_string(),
             ];
             let reserve = (&*scripts::RESERVE, &names[..], &arguments[..]);
-            route.run_replicated(reserve, answers::reserved, Option::is_some).await
+            route.run_confirmed(Confirm::Nothing, reserve, answers::reserved, Option::is_some).await
         });
         response.await
     }
 
     pub(super) async fn send_read(&self, key: &Key) -> Result<Reading, Failure> {
-        let (names, nothing): (_, [&str; 0]) = (keys::names_of_record(key), []);
-        let response = self.servers.request(key.as_str(), async |route| {
-            route.run(&scripts::READ, &names[..1], &nothing).await
-        });
+        let (names, nothing): (_, [&str; 0]) = (keys::record_and_index(key), []);
+        let response = self
+            .servers
+            .request(key.as_str(), async |route| route.run(&scripts::READ, &names, &nothing).await);
         answers::read(response.await?)
     }
 
@@ -141,10 +162,18 @@ impl Redis {
             }
             Provided::Held(_, claim) => ("held", claim.id.to_hex()),
         };
-        let arguments = [record.value(), keep.as_bytes(), what.as_bytes(), which.as_bytes()];
+        let importance = record.importance();
+        let expiry = if importance == Importance::Expendable { "ttl" } else { "" };
+        let arguments =
+            [record.value(), keep.as_bytes(), expiry.as_bytes(), what.as_bytes(), which.as_bytes()];
+        let is_work = matches!(importance, Importance::Start | Importance::Completion);
+        let confirm = if is_work { Confirm::Work } else { Confirm::Nothing };
         let response = self.servers.request(key.as_str(), async |route| {
+            if importance == Importance::Start {
+                route.admit(true).await?;
+            }
             let write = (&*scripts::WRITE, &names[..], &arguments[..]);
-            route.run_replicated(write, answers::written, |written| *written).await
+            route.run_confirmed(confirm, write, answers::written, |written| *written).await
         });
         response.await
     }
@@ -152,21 +181,18 @@ impl Redis {
     pub(super) async fn send_seal(&self, claim: &Claim, record: &Record) -> Result<bool, Failure> {
         self.write_tombstones(claim.id).await?;
         let in_flight = self.batches.sealing.begin();
-        if self
-            .batches
-            .seal(claim, record, retention_millis(record), in_flight.is_among_many)
-            .await?
-        {
+        let (keep, token) = (retention_millis(record), self.releasing(claim.id));
+        let request = (claim.key.clone(), record.clone(), keep.clone(), token.clone());
+        if self.batches.seal(claim, request, in_flight.is_among_many).await? {
             self.forget(claim.id);
             return Ok(true);
         }
         let key = &claim.key;
         let names = [&keys::names(key)[..], &keys::names_of_record(key)[..]].concat();
-        let (keep, token) = (retention_millis(record), claim.id.to_hex());
         let arguments = [record.value(), keep.as_bytes(), token.as_bytes()];
         let response = self.servers.request(key.as_str(), async |route| {
             let seal = (&*scripts::SEAL, &names[..], &arguments[..]);
-            route.run_replicated(seal, answers::sealed, |sealed| *sealed).await
+            route.run_confirmed(Confirm::Work, seal, answers::sealed, |sealed| *sealed).await
         });
         let sealed = response.await?;
         self.forget(claim.id);
@@ -189,16 +215,17 @@ impl Redis {
         }
         found.retain(|key| key.as_str().starts_with(prefix));
         let queries = stream::iter(found).map(|key| self.query_time_left(key));
-        queries.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect().await
+        let found: Vec<_> = queries.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
+        Ok(found.into_iter().flatten().collect())
     }
 
-    async fn query_time_left(&self, key: Key) -> Result<(Key, Duration), Failure> {
-        let (names, nothing): (_, [&str; 0]) = ([keys::name_beside(&key, "record")], []);
+    async fn query_time_left(&self, key: Key) -> Result<Option<(Key, Duration)>, Failure> {
+        let (names, nothing): (_, [&str; 0]) = (keys::record_and_index(&key), []);
         let response = self
             .servers
             .request(key.as_str(), async |route| route.run(&scripts::LEFT, &names, &nothing).await);
         let left = answers::time_left(response.await?)?;
-        Ok((key, left))
+        Ok(left.map(|left| (key, left)))
     }
 
     pub(super) async fn send_take(&self, key: &Key, order: &Order) -> Result<Taken, Failure> {
@@ -206,25 +233,33 @@ impl Redis {
         let response = self.servers.request(key.as_str(), async |route| {
             let take = (&*scripts::TAKE, &names[..], &arguments[..]);
             let read = |value| answers::taken(value, order);
-            route.run_replicated(take, read, |(_, written)| *written).await
+            route.run_confirmed(Confirm::Nothing, take, read, |(_, written)| *written).await
         });
         response.await.map(|(taken, _)| taken)
     }
 
+    /// A missing holder means nothing during a quarantine, so this waits for a brief one to end.
     pub(super) async fn query_head(&self, key: &Key, max: usize) -> Result<LineHead, Failure> {
         let (names, arguments) = (keys::names(key), [max.to_string()]);
-        let response = self.servers.request(key.as_str(), async |route| {
-            let quarantine = route.live.wire.quarantine().map(|it| it.left());
-            let mut head =
-                answers::inspected(route.run(&scripts::INSPECT, &names, &arguments).await?)?;
-            head.line.quarantine = quarantine;
-            Ok(head)
-        });
-        response.await
+        let query = || {
+            self.servers.request(key.as_str(), async |route| {
+                let sent = clock::now();
+                let mut head =
+                    answers::inspected(route.read(&scripts::INSPECT, &names, &arguments).await?)?;
+                head.line.quarantine = route.quarantine_at(sent);
+                Ok(head)
+            })
+        };
+        let head = query().await?;
+        match head.line.quarantine.filter(|_| self.servers.config().quarantine.is_none()) {
+            Some(left) => tokio::time::sleep(left).await,
+            None => return Ok(head),
+        }
+        query().await
     }
 
     pub(super) async fn has_waiters(&self, key: &Key) -> Result<bool, Failure> {
-        let [_, _, line, _, holds] = keys::names(key);
+        let [_, _, line, _, holds, _] = keys::names(key);
         let (names, nothing): (_, [&str; 0]) = ([line, holds], []);
         let response = self.servers.request(key.as_str(), async |route| {
             route.run(&scripts::AWAITED, &names, &nothing).await
@@ -241,7 +276,9 @@ impl Redis {
         whom: &str,
     ) -> Result<bool, Failure> {
         let token = claim.to_hex();
-        let session = self.run_to_completion(&scripts::REVOKE, key, &[&token, whom]).await?;
+        let names = keys::names_with_tombstone(key, claim);
+        let names: Vec<_> = names.iter().map(String::as_str).collect();
+        let session = self.run_steps(&scripts::REVOKE, &names, &[&token, whom]).await?;
         if session.is_empty() {
             return Ok(false);
         }
@@ -251,6 +288,7 @@ impl Redis {
     }
 
     pub(super) async fn send_shorten(&self, claim: &Claim) -> Result<bool, Failure> {
+        self.inbox.shortening(claim.id);
         let (token, lease) = (claim.id.to_hex(), LEASE.as_millis().to_string());
         let waits =
             self.run_to_completion(&scripts::SHORTEN, &claim.key, &[&token, &lease]).await?;
@@ -306,7 +344,7 @@ impl Redis {
         let response = self.servers.request(first.key.as_str(), async |route| {
             let renewal = (&*scripts::BEAT, &names[..], &arguments[..]);
             let read = |response| answers::flags(response, roll.len());
-            let mut kept = route.run_replicated(renewal, read, |_| true).await?;
+            let mut kept = route.run_confirmed(terms.confirm(), renewal, read, |_| true).await?;
             if !route.quarantine().is_zero() {
                 // Report a hold as lost if its deadline has passed, because it may have been
                 // restored too late.
@@ -332,24 +370,17 @@ impl Redis {
         prefix: &str,
     ) -> Result<BTreeSet<Key>, Failure> {
         let (pattern, mut found) = (keys::pattern(kind, prefix), BTreeSet::new());
-        for server in self.servers.all().await? {
+        let servers = self.servers.all().await?;
+        self.servers.outwait_brief_quarantine(&servers).await;
+        for server in servers {
             let mut cursor = 0;
             loop {
-                let step = server.request(async |live| {
-                    let (next, names) = live.wire.scan(cursor, &pattern).await?;
-                    let matches = |key: &Key| key.as_str().starts_with(prefix);
-                    let of = |kind| {
-                        let keys = names.iter().filter_map(move |name| keys::beside_as(kind, name));
-                        keys.filter(matches).collect::<Vec<_>>()
-                    };
-                    // Metadata outlives a lock by an hour, so check which keys still exist.
-                    let (queued, remembered) = (of("line"), of("meta"));
-                    let exist = live.wire.exist(&remembered).await?;
-                    let locked = remembered.into_iter().zip(exist).filter(|(_, exists)| *exists);
-                    Ok((next, queued.into_iter().chain(locked.map(|(key, _)| key)).collect()))
+                let (next, names) =
+                    server.request(async |live| live.wire.scan(cursor, &pattern).await).await?;
+                let keys = names.iter().filter_map(|name| {
+                    keys::beside_as("meta", name).or_else(|| keys::beside_as("line", name))
                 });
-                let (next, keys): (u64, Vec<Key>) = step.await?;
-                found.extend(keys);
+                found.extend(keys.filter(|key| key.as_str().starts_with(prefix)));
                 if next == 0 {
                     break;
                 }

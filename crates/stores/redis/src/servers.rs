@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
+use futures::future::join_all;
 use leasehold_core::slot::slot;
 use leasehold_core::{Claim, Key};
 
@@ -15,6 +17,9 @@ use super::wire::{Connection, Failure, FailureExt as _, Route};
 
 /// Renewing this many claims takes the server about a millisecond.
 pub(super) const RENEW_BATCH: usize = 256;
+
+/// The longest that a brief quarantine can seem to last, with the allowance for drift.
+pub(super) const MAX_BRIEF_QUARANTINE: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
 pub(super) enum Servers {
@@ -57,9 +62,7 @@ impl Servers {
         F: Future<Output = Result<T, Failure>>,
     {
         match self {
-            Self::Single(connection) => {
-                connection.request(|live| request(Route { live, asking: false })).await
-            }
+            Self::Single(connection) => connection.request(|live| request(Route::to(live))).await,
             // Boxed to keep the futures of single-server requests small.
             Self::Cluster(cluster) => {
                 Box::pin(cluster.request(Purpose::Requests, slot(name), request)).await
@@ -72,6 +75,23 @@ impl Servers {
         match self {
             Self::Single(connection) => Ok(vec![Arc::clone(connection)]),
             Self::Cluster(cluster) => cluster.primaries().await,
+        }
+    }
+
+    /// Waits until the holders have had their chance to restore what a server may have lost, unless
+    /// that takes long. The caller's own request reports any failure.
+    pub(super) async fn outwait_brief_quarantine(&self, servers: &[Arc<Connection>]) {
+        if self.config().quarantine.is_some() {
+            return;
+        }
+        let left = async |live| {
+            let route = Route::to(live);
+            route.probe().await.map(|()| route.quarantine())
+        };
+        let each = join_all(servers.iter().map(|server| server.request(left))).await;
+        let longest = each.into_iter().flatten().max().unwrap_or_default();
+        if !longest.is_zero() {
+            tokio::time::sleep(longest).await;
         }
     }
 

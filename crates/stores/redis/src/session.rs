@@ -4,8 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold_core::{Note, SessionId, Terms};
+use leasehold_core::{Note, Party, SessionId, Terms};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
+use super::wire::Confirm;
 
 /// A shorter lease could expire during a GC pause, a `BGSAVE` or a single retransmission.
 pub(super) const MIN_TTL: Duration = Duration::from_millis(100);
@@ -16,6 +18,8 @@ pub struct SessionTerms {
     channel: Arc<str>,
     ttl: Duration,
     owner: Note,
+    /// This is not part of the id. Only a detached session is used by a handle that did not open it.
+    detached: bool,
 }
 
 impl SessionTerms {
@@ -25,7 +29,7 @@ impl SessionTerms {
         // than its holder thinks.
         let millis = terms.ttl.as_nanos().div_ceil(1_000_000);
         let ttl = Duration::from_millis(u64::try_from(millis).unwrap_or(u64::MAX));
-        Self { channel: channel.into(), ttl, owner: terms.owner.clone() }
+        Self { channel: channel.into(), ttl, owner: terms.owner.clone(), detached: terms.detached }
     }
 
     /// Encodes the terms as a session id.
@@ -42,12 +46,18 @@ impl SessionTerms {
         let ttl = Duration::from_millis(ttl.parse().ok()?);
         let bounded = (MIN_TTL..=leasehold_core::Timing::MAX_FREEZE).contains(&ttl);
         let owner = Note::new(&percent_decode_str(owner).decode_utf8().ok()?).ok()?;
-        (random && bounded).then(|| Self { channel: channel.into(), ttl, owner })
+        (random && bounded).then(|| Self { channel: channel.into(), ttl, owner, detached: true })
     }
 
     /// Extracts the channel without validating the id. [`SessionTerms::of`] validates it.
     pub(super) fn channel_in(id: &SessionId) -> &str {
         id.as_str().split('.').next().unwrap_or_default()
+    }
+
+    /// Extracts the TTL without validating the rest of the id.
+    pub(super) fn ttl_in(id: &SessionId) -> Option<Duration> {
+        let ttl = Duration::from_millis(id.as_str().split('.').nth(1)?.parse().ok()?);
+        (ttl <= leasehold_core::Timing::MAX_FREEZE).then_some(ttl)
     }
 
     pub fn channel(&self) -> &str {
@@ -59,11 +69,20 @@ impl SessionTerms {
         self.ttl.as_millis().to_string()
     }
 
-    /// How long a key's last fencing token is kept after a grant. The extra hour, which the scripts
-    /// also use, must exceed the largest jump of the server's clock.
+    /// How long Redlock keeps a key's last fencing token after a grant. The extra hour, which the
+    /// scripts also use, must exceed the largest jump of the server's clock.
     pub fn memory(&self) -> Duration {
         const HOUR: Duration = Duration::from_hours(1);
         self.ttl + HOUR
+    }
+
+    /// What this session's grants must survive.
+    pub(super) fn confirm(&self) -> Confirm {
+        match self.detached {
+            true if self.owner().starts_with(Party::FREEZE_OWNER) => Confirm::Freeze,
+            true => Confirm::Detached,
+            false => Confirm::Nothing,
+        }
     }
 
     pub fn ttl(&self) -> Duration {

@@ -16,9 +16,9 @@ use leasehold_store::random;
 use leasehold_store::store::{Guarantees, Store};
 
 use super::requests::MAX_CONCURRENT_REQUESTS;
-use super::servers::Servers;
+use super::servers::{MAX_BRIEF_QUARANTINE, Servers};
 use super::session::SessionTerms;
-use super::wire::{Failure, FailureExt as _, retry_read};
+use super::wire::{Confirm, Failure, FailureExt as _, Route, retry_read};
 use super::{GUARANTEES, PROPERTIES, QUARANTINE_PROPERTIES, Redis, keys};
 
 /// The largest reservation, which covers the last 100 ms of the server's clock at one token per
@@ -61,17 +61,22 @@ impl Store for Redis {
             Servers::Cluster(_) => Property::Wakes.into(),
             Servers::Single(_) => Properties::NONE,
         };
-        let (lacks, put_back) = match self.servers.config().quarantine {
+        let config = self.servers.config();
+        let (more, put_back) = match config.quarantine {
             // Holders restore lost locks during the quarantine, but other libraries ignore it.
-            Some(_) => (lacks | Property::ForeignClients, QUARANTINE_PROPERTIES),
-            None => (lacks, Properties::NONE),
+            Some(_) => (QUARANTINE_PROPERTIES, QUARANTINE_PROPERTIES),
+            None if config.shares_keys => (Property::ForeignClients.into(), Properties::NONE),
+            None => (Properties::NONE, Properties::NONE),
         };
-        let properties = (PROPERTIES | put_back) - lacks;
+        let properties = (PROPERTIES | more) - lacks;
         let renew_batch = self.servers.renew_batch();
         let mut guarantees = GUARANTEES;
         guarantees.properties = properties;
         guarantees.put_back = put_back;
         guarantees.renew_batch = renew_batch;
+        if config.quarantine.is_none() {
+            guarantees.brief_quarantine = MAX_BRIEF_QUARANTINE;
+        }
         guarantees
     }
 
@@ -154,9 +159,14 @@ impl Store for Redis {
         self.enter_together(session, claims).await
     }
 
-    async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
+    async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
         let place = self.inbox.mailbox.told(claim.id).await;
-        if self.servers.config().replicas > 0 {
+        let confirm = self.inbox.terms(session).map_or(Confirm::Nothing, |terms| terms.confirm());
+        let waits = async |route: Route| route.waits_for(confirm).await;
+        if self.servers.config().replicas > 0
+            || (confirm != Confirm::Nothing
+                && Box::pin(self.servers.request(claim.key.as_str(), waits)).await.unwrap_or(true))
+        {
             // Another client's connection wrote the grant, and `WAIT` only covers its own
             // connection's writes. The claim must be requested again to confirm replication.
             return Ok(None);

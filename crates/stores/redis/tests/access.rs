@@ -4,7 +4,7 @@ use leasehold::{Effect, ErrorKind};
 use leasehold_core::{Enter, Left, Note, Provided, Record, Renewed};
 use leasehold_testbed::Redis;
 
-use crate::raw::Raw;
+use crate::raw::{Raw, aux};
 use crate::{Node, TTL, claim, share, soon, store, terms};
 
 /// The same list as in the documentation of the store.
@@ -152,9 +152,9 @@ async fn a_unix_socket_and_a_database_number() {
     let (held, other) = (claim("job"), claim("job"));
     node.acquire(&held).await;
     let mut raw = Raw::new(&server);
-    assert_eq!(raw.run::<i64>(&["EXISTS", "job"]), 0);
+    assert_eq!(server.holder("job"), None);
     let _: String = raw.run(&["SELECT", "5"]);
-    assert_eq!(raw.run::<String>(&["GET", "job"]), held.id.to_hex());
+    assert!(raw.run::<String>(&["GET", &aux("meta", "job")]).contains(&held.id.to_hex()));
     Node::new(&server.url()).await.acquire(&other).await;
 
     let missing = store(&format!("{}/9999", server.url()));

@@ -8,14 +8,14 @@ use leasehold_scenes::batches::BATCHED;
 use leasehold_scenes::node::{record, terms};
 use leasehold_testbed::{Memory, Redis};
 
-use crate::raw::Raw;
-use crate::{Node, ahead, claim, counted, fence};
+use crate::raw::{Raw, aux};
+use crate::{Node, ahead, claim, counted, fence, sharing};
 
 #[tokio::test]
 async fn a_batch_saves_all_but_three_of_eighteen_requests() {
     let server = Redis::start();
     let node = Node::new(&server.url()).await;
-    // Only the second time, the keys have a memory.
+    // Only the second time, the slots have a last fence.
     for _ in 0..2 {
         let claims: Vec<_> = (0..18).map(|number| claim(&number.to_string())).collect();
         server.cli(&["CONFIG", "RESETSTAT"]);
@@ -55,7 +55,7 @@ async fn a_fence_of_a_batch_grows_if_the_clock_was_set_back() {
     let (node, first) = (Node::new(&server.url()).await, claim("job"));
     node.acquire(&first).await;
     node.leave(&first).await;
-    let (_, last) = Raw::new(&server).put_the_last_fence_ahead();
+    let last = Raw::new(&server).put_the_last_fence_ahead();
     let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
     assert!(fence(&place.unwrap()).get() > last);
 }
@@ -66,7 +66,7 @@ async fn fences_of_several_keys_grow_if_the_clock_was_set_back() {
     let (node, first) = (Node::new(&server.url()).await, claim("job"));
     node.acquire(&first).await;
     node.leave(&first).await;
-    let (_, last) = Raw::new(&server).put_the_last_fence_ahead();
+    let last = Raw::new(&server).put_the_last_fence_ahead();
     let entered = node.store.enter_all(&node.session, &["job", "new"].map(claim)).await.unwrap();
     assert!(matches!(&entered, Together::Held(fences) if fences[0].get() > last), "{entered:?}");
 }
@@ -79,8 +79,7 @@ async fn a_batch_overtakes_no_waiter_even_without_the_memory() {
         let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
         node.acquire(&claim("job")).await;
         node.waits(&claim("job")).await;
-        let memory = raw.only_key("*:meta:job");
-        raw.run::<u32>(&["DEL", "job", if has_memory { "job" } else { &memory }]);
+        assert!(if has_memory { raw.lapse("job") } else { server.delete_lock("job") });
         if is_batch {
             let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
             assert!(matches!(place, Ok(Place::Refused(_))), "{place:?}");
@@ -94,9 +93,9 @@ async fn a_batch_overtakes_no_waiter_even_without_the_memory() {
 #[tokio::test]
 async fn a_batch_leaves_foreign_locks_and_data_alone() {
     let server = Redis::start();
-    let (node, _) = Node::after_using(&server.url(), &["foreign", "damaged"]).await;
+    let (node, _) = Node::after_using(&sharing(&server), &["foreign", "damaged"]).await;
     let mut raw = Raw::new(&server);
-    let memory = raw.only_key("*:meta:damaged");
+    let memory = aux("meta", "damaged");
     raw.run::<()>(&["SET", "foreign", "token"]);
     raw.run::<u32>(&["DEL", &memory]);
     raw.run::<u32>(&["HSET", &memory, "field", "value"]);
@@ -179,7 +178,7 @@ async fn a_new_id_takes_two_scripts_and_a_known_id_one() {
         }
         assert_eq!(counted(&server)["evalsha"], 3 * scripts);
     }
-    assert_eq!(server.cli(&["DBSIZE"]).trim(), "19", "only the records stay");
+    assert_eq!(server.keys().len(), 19, "only the records stay");
 }
 
 #[tokio::test]

@@ -17,8 +17,7 @@ impl Service for RedisService {
     }
 
     fn sever(&self, key: &Key) {
-        let deleted = self.0.cli(&["DEL", key.as_str()]);
-        assert_eq!(deleted.trim(), "1", "one holder");
+        assert!(self.0.delete_lock(key.as_str()), "one holder");
     }
 
     fn link(&self) -> Option<Box<dyn Link>> {

@@ -18,7 +18,7 @@ fn expected(calls: &[(&str, u64)]) -> BTreeMap<String, u64> {
 }
 
 #[tokio::test]
-async fn a_free_key_costs_two_round_trips_and_seven_commands() {
+async fn a_free_key_costs_two_round_trips_and_eight_commands() {
     let server = Redis::start();
     let node = Node::new(&server.url()).await;
     // Only the first pair is on a new key.
@@ -31,8 +31,8 @@ async fn a_free_key_costs_two_round_trips_and_seven_commands() {
             node.acquire(&held).await;
         }
         node.leave(&held).await;
-        let enter = [("exists", 1), ("get", 1), ("time", 1), ("set", 2)];
-        let pair = [&enter[..], &[("mget", 1), ("del", 1), ("evalsha", 2)]].concat();
+        let enter = [("exists", 1), ("time", 1), ("zadd", 1), ("set", 1)];
+        let pair = [&enter[..], &[("get", 2), ("del", 1), ("zrem", 1), ("evalsha", 2)]].concat();
         assert_eq!(counted(&server), expected(&pair));
     }
 }
@@ -155,7 +155,8 @@ async fn fences_are_reserved_in_one_round_trip_however_many() {
         let count = std::num::NonZeroU32::new(count).unwrap();
         let reserved = node.store.reserve(&node.session, &held, count).await.unwrap().unwrap();
         assert!(reserved.first > fence && reserved.count <= count);
-        let calls = [("evalsha", 1), ("time", 1), ("get", 2), ("set", 1)];
+        let calls =
+            [("evalsha", 1), ("time", 1), ("get", 2), ("zadd", 1), ("exists", 1), ("set", 1)];
         assert_eq!(counted(&server), expected(&calls));
     }
     assert_eq!(node.acquire(&held).await, fence, "its own fence stays");
@@ -359,11 +360,21 @@ async fn a_record_is_read_and_written_in_one_round_trip_each() {
     server.cli(&["CONFIG", "RESETSTAT"]);
     assert!(node.store.write(&key, Provided::Unchanged(None), &record).await.unwrap());
     node.store.read(&key).await.unwrap();
-    assert_eq!(counted(&server), expected(&[("evalsha", 2), ("get", 3), ("set", 2), ("time", 2)]));
+    assert_eq!(
+        counted(&server),
+        expected(&[
+            ("evalsha", 2),
+            ("get", 4),
+            ("set", 2),
+            ("time", 2),
+            ("zadd", 1),
+            ("zscore", 1)
+        ])
+    );
 }
 
 #[tokio::test]
-async fn many_locks_are_one_round_trip_and_eleven_commands_each() {
+async fn many_locks_are_one_round_trip_and_two_commands_each() {
     let server = Redis::start();
     let mut raw = Raw::new(&server);
     let [client, other] = [(); 2].map(|()| quiet_client(&server.url()));
@@ -376,7 +387,7 @@ async fn many_locks_are_one_round_trip_and_eleven_commands_each() {
     let guards = client.lock_all(locks).await.unwrap();
     let spent = counted(&server);
     let inside: u64 = spent.values().sum::<u64>() - 1;
-    assert_eq!((spent["evalsha"], inside), (1, 2 + 3 * 3), "{spent:?}");
+    assert_eq!((spent["evalsha"], inside), (1, 3 + 3 * 2), "{spent:?}");
     // Another claim holds one of the keys. One request finds this out, and writes nothing.
     let before = raw.info("persistence", "rdb_changes_since_last_save");
     let tried = ["x", "c"].map(|key| other.mutex(key).unwrap());
@@ -400,8 +411,7 @@ async fn an_id_costs_one_key_and_two_round_trips_and_then_one() {
         counted(&server)["evalsha"]
     };
     deliver("first").await;
-    raw.run::<String>(&["FLUSHALL"]);
     assert_eq!([deliver("evt").await, deliver("evt").await], [2, 1]);
-    let record = raw.only_key("*");
-    assert!(u128::try_from(raw.left(&record)).unwrap() <= TTL.as_millis());
+    raw.only_key("*:evt");
+    assert!(client.store().records("evt").await.unwrap()[0].1 <= TTL);
 }

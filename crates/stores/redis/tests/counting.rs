@@ -1,5 +1,5 @@
-//! Limits above 1: several claims hold at once, each with a lease of its own. For clients that do
-//! not know leasehold, the key is held.
+//! Limits above 1: several claims hold at once, each with a lease of its own. With `share_keys`,
+//! the plain key is held too.
 
 use std::time::{Duration, Instant};
 
@@ -7,8 +7,10 @@ use leasehold::ErrorKind;
 use leasehold_core::{ClaimId, Enter, Left, Note, Place, Provided, Record, Renewed, Waiting};
 use leasehold_testbed::Redis;
 
-use crate::raw::Raw;
-use crate::{Node, RedisNode as _, TTL, claim, fence, foreign, lapsed, rank, share, soon};
+use crate::raw::{Raw, aux};
+use crate::{
+    Node, RedisNode as _, TTL, claim, fence, foreign, lapsed, lease_of, rank, share, sharing, soon,
+};
 
 const SHORT: Duration = Duration::from_millis(400);
 /// A lease that ends only when the test sets the server's clock.
@@ -26,8 +28,8 @@ fn writer() -> leasehold_core::Claim {
 #[tokio::test]
 async fn a_shared_key_has_no_token_and_lasts_for_the_longest_lease() {
     let server = Redis::start();
-    let day = Node::with_ttl(&server.url(), Duration::from_hours(24)).await;
-    let node = Node::new(&server.url()).await;
+    let day = Node::with_ttl(&sharing(&server), Duration::from_hours(24)).await;
+    let node = Node::new(&sharing(&server)).await;
     let mut raw = Raw::new(&server);
     let (long, brief) = (reader(), reader());
     day.acquire(&long).await;
@@ -46,7 +48,7 @@ async fn a_shared_key_has_no_token_and_lasts_for_the_longest_lease() {
 #[tokio::test]
 async fn a_renewal_keeps_a_share_and_the_key_alive() {
     let server = Redis::options().own_clock().start();
-    let node = Node::new(&server.url()).await;
+    let node = Node::new(&sharing(&server)).await;
     let (first, second, waiting) = (reader(), reader(), writer());
     let mut raw = Raw::new(&server);
     node.acquire(&first).await;
@@ -68,7 +70,7 @@ async fn a_renewal_keeps_a_share_and_the_key_alive() {
 #[tokio::test]
 async fn asking_again_extends_a_share_and_a_place_in_line() {
     let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    let (node, mut raw) = (Node::new(&sharing(&server)).await, Raw::new(&server));
     let (held, waiting) = (reader(), writer());
     let granted = node.acquire(&held).await;
     node.enter(&waiting).await;
@@ -95,8 +97,8 @@ async fn a_renewal_of_several_keys_keeps_the_fences_of_each_apart() {
     node.acquire(&other).await;
     node.acquire(&held).await;
     node.enter(&waiting).await;
-    let (_, ahead) = raw.put_the_last_fence_ahead();
-    let _: i64 = raw.run(&["DEL", "job"]);
+    let ahead = raw.put_the_last_fence_ahead();
+    raw.lapse("job");
     let roll = [other, waiting.clone()];
     let renewed = node.store.renew(&node.session, &roll).await.unwrap();
     assert_eq!(renewed, Renewed::Extended { lost: vec![] });
@@ -104,13 +106,16 @@ async fn a_renewal_of_several_keys_keeps_the_fences_of_each_apart() {
 }
 
 #[tokio::test]
-async fn amending_gives_no_more_units_and_keeps_lease_and_memory() {
+async fn amending_gives_no_more_units_and_keeps_the_lease() {
     let server = Redis::start();
     let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
     for (held, all) in [(share("job", 2, 5), share("job", 5, 5)), (claim("job"), claim("job"))] {
         let fence = node.acquire(&held).await;
-        let meta_key = raw.only_key("leasehold:{*}:meta:job");
-        let _: i64 = raw.run(&["PEXPIRE", "job", "90000"]);
+        if held.limit() == 1 {
+            raw.move_mutex("job", -510_000);
+        } else {
+            raw.move_lease(&held, -510_000);
+        }
         // A client that knows only the id of the claim.
         let mut greedy =
             all.amended(Note::new("amended").unwrap(), all.units().try_into().unwrap());
@@ -120,8 +125,7 @@ async fn amending_gives_no_more_units_and_keeps_lease_and_memory() {
         let [holder] = &line.holders[..] else { panic!("{line:?}") };
         assert_eq!((holder.units, holder.note.as_str()), (held.units(), "amended"));
         assert_eq!((holder.claim, holder.fence), (Some(held.id), Some(fence)));
-        assert!(holder.left.unwrap() <= TTL, "{holder:?}");
-        assert!((1..=4_210_000).contains(&raw.left(&meta_key)));
+        assert!(holder.left.unwrap() <= Duration::from_secs(90), "{holder:?}");
         let waiting = all.clone();
         let record = Record::new(b"waits", TTL).unwrap();
         node.enter(&waiting).await;
@@ -244,7 +248,7 @@ async fn any_number_of_dead_holders_is_passed_over() {
 }
 
 #[tokio::test]
-async fn deleting_the_key_ends_all_its_holds() {
+async fn deleting_the_lock_ends_all_its_holds() {
     let server = Redis::start();
     let node = Node::new(&server.url()).await;
     let mut raw = Raw::new(&server);
@@ -254,7 +258,7 @@ async fn deleting_the_key_ends_all_its_holds() {
         for held in &crowd {
             last = last.max(Some(node.acquire(held).await));
         }
-        assert_eq!(raw.run::<i64>(&["DEL", "job"]), 1);
+        assert_eq!(raw.run::<i64>(&["DEL", &aux("meta", "job")]), 1);
         let record = Record::new(b"late", TTL).unwrap();
         let under = Provided::Held(&node.session, &crowd[0]);
         assert!(!node.store.write(&next.key, under, &record).await.unwrap());
@@ -269,12 +273,11 @@ async fn deleting_the_key_ends_all_its_holds() {
         let holders: Vec<_> = line.holders.iter().map(|holder| holder.claim).collect();
         assert_eq!(holders, [Some(next.id)]);
         assert_eq!(node.leave(&next).await, Left::Released);
-        let names: Vec<String> = raw.run(&["KEYS", "*"]);
-        assert_eq!(names.len(), 1, "only the memory of the fence: {names:?}");
+        assert_eq!(server.keys(), [""; 0]);
     }
 }
 
-/// A full server may evict the holds of a key and not the key itself.
+/// An administrator may delete only some of a lock's keys.
 #[tokio::test]
 async fn a_shared_key_without_its_holds_is_free() {
     let server = Redis::start();
@@ -291,35 +294,35 @@ async fn a_shared_key_without_its_holds_is_free() {
 #[tokio::test]
 async fn the_first_in_line_waits_for_a_foreign_hold() {
     let server = Redis::start();
-    let node = Node::new(&server.url()).await;
+    let node = Node::new(&sharing(&server)).await;
     let mut raw = Raw::new(&server);
-    let (first, second, waiting) = (reader(), reader(), writer());
-    node.acquire(&first).await;
-    node.acquire(&second).await;
+    let (held, waiting) = (reader(), writer());
+    node.acquire(&held).await;
     node.enter(&waiting).await;
     let _: String = raw.run(&["SET", "job", "their-token"]);
+    assert_eq!(node.renew(&held).await, Renewed::Extended { lost: vec![held.id] });
+    assert_eq!(node.leave(&held).await, Left::Released);
     let place = node.enter(&waiting).await;
     assert!(foreign(&place));
-    assert_eq!(rank(&place), 0, "those who held are in nobody's way");
-    assert_eq!(node.renew(&first).await, Renewed::Extended { lost: vec![first.id] });
+    assert_eq!(rank(&place), 0);
     assert_eq!(raw.run::<String>(&["GET", "job"]), "their-token");
     let _: i64 = raw.run(&["DEL", "job"]);
     soon(node.wait(&waiting)).await;
-    assert_eq!(node.leave(&second).await, Left::Gone);
 }
 
 #[tokio::test]
 async fn the_next_look_clamps_a_share_after_a_step_of_the_clock() {
     let server = Redis::start();
-    let (node, dead) = (Node::new(&server.url()).await, Node::with_ttl(&server.url(), SHORT).await);
+    let (node, dead) =
+        (Node::new(&sharing(&server)).await, Node::with_ttl(&sharing(&server), SHORT).await);
     let mut raw = Raw::new(&server);
     let (living, lapsing, waiting) = (share("job", 1, 2), share("job", 1, 2), share("job", 1, 2));
     node.acquire(&living).await;
     dead.acquire(&lapsing).await;
     raw.set_clock_back(&[&living, &lapsing]);
-    assert!(raw.left("job") > 3_600_000);
+    assert!(lease_of(&node, "job").await > 3_600_000);
     node.enter(&waiting).await;
-    assert!(raw.left("job") <= 600_000, "no longer than the longest ttl");
+    assert!(lease_of(&node, "job").await <= 600_000, "no longer than the longest ttl");
     soon(node.wait(&waiting)).await;
     assert!(node.extends(&living).await);
 }
@@ -368,7 +371,8 @@ async fn a_waiter_whose_line_was_deleted_is_lost_and_may_enter_again() {
 #[tokio::test]
 async fn only_living_claims_decide_about_the_limit() {
     let server = Redis::start();
-    let (node, dead) = (Node::new(&server.url()).await, Node::with_ttl(&server.url(), SHORT).await);
+    let (node, dead) =
+        (Node::new(&sharing(&server)).await, Node::with_ttl(&sharing(&server), SHORT).await);
     let mut raw = Raw::new(&server);
     let _: String = raw.run(&["SET", "job", "their-token"]);
     let crowd: Vec<_> = (0..150).map(|_| share("job", 1, 5)).collect();
@@ -392,9 +396,9 @@ async fn only_living_claims_decide_about_the_limit() {
 #[tokio::test]
 async fn a_mutex_after_readers_has_the_layout_of_other_libraries() {
     let server = Redis::options().own_clock().start();
-    let node = Node::new(&server.url()).await;
-    let hasty = Node::with_ttl(&server.url(), MINUTE).await;
-    let patient = Node::with_ttl(&server.url(), MINUTE * 2).await;
+    let node = Node::new(&sharing(&server)).await;
+    let hasty = Node::with_ttl(&sharing(&server), MINUTE).await;
+    let patient = Node::with_ttl(&sharing(&server), MINUTE * 2).await;
     let (first, last, mutex, behind) = (reader(), reader(), claim("job"), reader());
     hasty.acquire(&first).await;
     patient.acquire(&last).await;

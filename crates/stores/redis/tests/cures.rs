@@ -122,7 +122,9 @@ async fn the_cures_for_the_state_of_a_server_work() {
     works(&format!("{url}/2?replicas=0")).await.unwrap();
 
     raw.run::<()>(&["SET", "data", "of an application"]);
-    let refused = crate::ahead(Node::new(&url).await.attempt(&claim("data")).await);
+    let refused = crate::ahead(
+        Node::new(&format!("{url}?share_keys=true")).await.attempt(&claim("data")).await,
+    );
     assert!(refused.holder.unwrap().note.as_str().contains("?prefix=lock:"));
-    Node::new(&format!("{url}?prefix=lock:")).await.acquire(&claim("data")).await;
+    Node::new(&format!("{url}?share_keys=true&prefix=lock:")).await.acquire(&claim("data")).await;
 }

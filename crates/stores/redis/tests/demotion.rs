@@ -57,5 +57,5 @@ async fn a_client_of_a_demoted_server_connects_to_its_address() {
     tokio::time::sleep(Duration::from_millis(20)).await;
     let held = claim("k");
     crate::held_in_the_end(&node, &held).await;
-    assert_eq!(new.cli(&["GET", "k"]), held.id.to_hex());
+    assert_eq!(new.holder("k").unwrap(), held.id.to_hex());
 }

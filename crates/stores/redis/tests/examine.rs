@@ -48,7 +48,7 @@ async fn a_server_that_keeps_everything_is_not_warned_of() {
 
 #[tokio::test]
 async fn the_loss_in_a_restart_is_reported() {
-    let redis = Redis::start();
+    let redis = Redis::options().stock().start();
     let found = examine(&redis.url(), "", TTL).await;
     let (severity, change) = about(&found, "durability");
     assert_eq!((found.worst(), severity), (Warning, Warning));
@@ -57,10 +57,8 @@ async fn the_loss_in_a_restart_is_reported() {
     for line in change.lines().filter(|line| *line != "CONFIG REWRITE") {
         assert_eq!(redis.cli(&line.split(' ').collect::<Vec<_>>()).trim(), "OK", "{line}");
     }
-    assert_eq!(about(&examine(&redis.url(), "", TTL).await, "durability").0, Fine);
-    redis.cli(&["CONFIG", "SET", "appendfsync", "everysec"]);
     let found = examine(&redis.url(), "", TTL).await;
-    assert_eq!(about(&found, "durability").0, Warning);
+    assert_eq!(about(&found, "durability").0, Note);
     assert!(says(&found, "durability").contains("everysec"));
     redis.cli(&["CONFIG", "SET", "appendonly", "no"]);
     redis.cli(&["CONFIG", "SET", "save", ""]);
@@ -78,8 +76,10 @@ async fn a_server_that_deletes_locks_is_a_danger() {
     let (severity, change) = about(&found, "eviction");
     assert_eq!((found.worst(), severity), (Danger, Danger));
     assert!(change.starts_with("CONFIG SET maxmemory-policy noeviction"));
-    redis.cli(&["CONFIG", "SET", "maxmemory-policy", "noeviction"]);
-    assert!(examine(&redis.url(), "", TTL).await.worst() <= Note);
+    for policy in ["volatile-lru", "noeviction"] {
+        redis.cli(&["CONFIG", "SET", "maxmemory-policy", policy]);
+        assert!(examine(&redis.url(), "", TTL).await.worst() <= Note);
+    }
     // The memory has room only for the data that is already there.
     redis.cli(&["CONFIG", "SET", "maxmemory", "1"]);
     let found = examine(&redis.url(), "", TTL).await;

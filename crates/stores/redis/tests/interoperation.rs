@@ -1,18 +1,17 @@
-//! The layout of other libraries: their locks on the same name exclude those of leasehold, both
-//! ways.
+//! With `share_keys`, other libraries' locks on the same name exclude those of leasehold, both ways.
 
 use leasehold_core::{Key, Left, Renewed};
 use leasehold_testbed::Redis;
 
 use crate::raw::Raw;
-use crate::{Node, RedisNode as _, claim, foreign, share, soon};
+use crate::{Node, RedisNode as _, claim, foreign, share, sharing, soon};
 
 const THEIR_RELEASE: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) else return 0 end";
 
 #[tokio::test]
 async fn our_hold_refuses_theirs_and_outlives_their_release() {
     let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    let (node, mut raw) = (Node::new(&sharing(&server)).await, Raw::new(&server));
     let held = claim("job");
     node.acquire(&held).await;
 
@@ -33,7 +32,7 @@ async fn our_hold_refuses_theirs_and_outlives_their_release() {
 async fn an_idempotency_key_names_the_data_that_is_in_its_way() {
     let server = Redis::start();
     Raw::new(&server).run::<u32>(&["HSET", "webhooks/7", "state", "new"]);
-    let client = leasehold::Client::open(&server.url()).unwrap();
+    let client = leasehold::Client::open(&sharing(&server)).unwrap();
     let refusal = client.idempotency_key("webhooks/7").unwrap().attempt().await.unwrap_err();
     assert!(refusal.to_string().contains("stores its own data under this name"), "{refusal}");
 }
@@ -41,7 +40,7 @@ async fn an_idempotency_key_names_the_data_that_is_in_its_way() {
 #[tokio::test]
 async fn shares_of_ours_refuse_theirs_until_the_last_of_them_ends() {
     let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    let (node, mut raw) = (Node::new(&sharing(&server)).await, Raw::new(&server));
     let [first, second] = [share("job", 1, 3), share("job", 1, 3)];
     let mut theirs = |expected: Option<&str>| {
         let set: Option<String> = raw.run(&["SET", "job", "their-token", "NX", "PX", "60000"]);
@@ -62,7 +61,7 @@ async fn shares_of_ours_refuse_theirs_until_the_last_of_them_ends() {
 #[tokio::test]
 async fn a_hold_of_theirs_counts_as_all_of_the_limit() {
     let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    let (node, mut raw) = (Node::new(&sharing(&server)).await, Raw::new(&server));
     let _: String = raw.run(&["SET", "job", "their-token"]);
     let [first, second] = [share("job", 1, 3), share("job", 1, 3)];
     assert!(foreign(&node.attempt(&share("job", 1, 3)).await));
@@ -79,7 +78,7 @@ async fn a_hold_of_theirs_counts_as_all_of_the_limit() {
 #[tokio::test]
 async fn their_hold_refuses_ours_with_any_type_and_without_a_ttl() {
     let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    let (node, mut raw) = (Node::new(&sharing(&server)).await, Raw::new(&server));
     let made: [&[&str]; 6] = [
         &["SET", "job", "their-token", "PX", "60000"],
         &["SET", "job", "their-token"],
@@ -112,7 +111,7 @@ async fn a_prefix_keeps_locks_apart_from_data_of_an_application() {
     let mut raw = Raw::new(&server);
     let _: i64 = raw.run(&["HSET", "job", "name", "x"]);
     let client = leasehold_scenes::node::quiet_client;
-    let apart = client(&format!("{}?prefix=locks/", server.url()));
+    let apart = client(&format!("{}&prefix=locks/", sharing(&server)));
     let guard = apart.mutex("job").unwrap().try_lock().await.unwrap().expect("nobody else");
     assert_eq!(raw.run::<String>(&["TYPE", "locks/job"]), "string");
     let all = client(&server.url());
@@ -136,7 +135,7 @@ async fn a_prefix_keeps_locks_apart_from_data_of_an_application() {
 #[tokio::test]
 async fn a_waiter_notices_that_a_stranger_released_or_lapsed() {
     let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    let (node, mut raw) = (Node::new(&sharing(&server)).await, Raw::new(&server));
     for (ttl, lapses) in [(&[][..], false), (&["PX", "60000"], false), (&["PX", "60000"], true)] {
         let _: String = raw.run(&[&["SET", "job", "their-token"], ttl].concat());
         let waiting = claim("job");
@@ -158,7 +157,7 @@ async fn a_waiter_notices_that_a_stranger_released_or_lapsed() {
 #[tokio::test]
 async fn only_the_first_in_line_polls_for_a_foreign_hold() {
     let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    let (node, mut raw) = (Node::new(&sharing(&server)).await, Raw::new(&server));
     let _: String = raw.run(&["SET", "job", "their-token"]);
     let (first, second) = (claim("job"), claim("job"));
     let places = (node.enter(&first).await, node.enter(&second).await);
@@ -172,7 +171,7 @@ async fn only_the_first_in_line_polls_for_a_foreign_hold() {
 #[tokio::test]
 async fn after_a_foreign_hold_the_line_goes_before_new_claims() {
     let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    let (node, mut raw) = (Node::new(&sharing(&server)).await, Raw::new(&server));
     let _: String = raw.run(&["SET", "job", "their-token"]);
     let (first, passing) = (claim("job"), claim("job"));
     node.enter(&first).await;
@@ -186,12 +185,12 @@ async fn after_a_foreign_hold_the_line_goes_before_new_claims() {
 #[tokio::test]
 async fn a_hold_that_a_stranger_took_is_lost_and_not_disturbed() {
     let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    let (node, mut raw) = (Node::new(&sharing(&server)).await, Raw::new(&server));
     let held = claim("job");
     node.acquire(&held).await;
     let _: String = raw.run(&["SET", "job", "their-token", "PX", "60000"]);
     assert_eq!(node.renew(&held).await, Renewed::Extended { lost: vec![held.id] });
-    assert_eq!(node.leave(&held).await, Left::Gone);
+    assert_eq!(node.leave(&held).await, Left::Released);
     assert!(!node.store.revoke(&held.key, &held.id).await.unwrap());
     assert_eq!(raw.run::<String>(&["GET", "job"]), "their-token");
 }
@@ -199,11 +198,27 @@ async fn a_hold_that_a_stranger_took_is_lost_and_not_disturbed() {
 #[tokio::test]
 async fn break_never_deletes_data_of_an_application() {
     let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    let (node, mut raw) = (Node::new(&sharing(&server)).await, Raw::new(&server));
     // A value that looks like a claim id, at a key that no claim ever held.
     let other = claim("data");
     let _: String = raw.run(&["SET", "data", &other.id.to_hex()]);
     let key = Key::new("data").unwrap();
     assert!(!node.store.revoke(&key, &other.id).await.unwrap());
     assert_eq!(raw.run::<String>(&["GET", "data"]), other.id.to_hex());
+}
+
+/// The plain key has a TTL, so that other libraries do not wait forever for a crashed holder.
+#[tokio::test]
+async fn an_evicted_plain_key_ends_no_hold_and_comes_back() {
+    let server = Redis::start();
+    let (node, other) = (Node::new(&sharing(&server)).await, Node::new(&sharing(&server)).await);
+    for (held, value) in [(claim("job"), None), (share("job", 2, 2), Some("leasehold:shared"))] {
+        node.acquire(&held).await;
+        assert_eq!(server.cli(&["DEL", "job"]), "1");
+        assert!(!foreign(&other.attempt(&share("job", 1, held.limit())).await));
+        assert!(node.extends(&held).await);
+        assert_eq!(server.cli(&["GET", "job"]), value.map_or(held.id.to_hex(), str::to_owned));
+        assert_eq!(node.leave(&held).await, Left::Released);
+        assert_eq!(server.keys(), [""; 0]);
+    }
 }

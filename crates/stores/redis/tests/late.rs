@@ -30,7 +30,7 @@ async fn takes_no_key(keys: usize, ask: impl AsyncFn(&Node, &[Claim])) {
         }
     })
     .await;
-    assert_eq!(server.cli(&["KEYS", "k*"]), "");
+    assert_eq!(server.cli(&["KEYS", "*:meta:*"]), "");
 }
 
 /// All but the first requests are in a batch.

@@ -6,8 +6,8 @@ use leasehold::ErrorKind;
 use leasehold_core::{Left, Renewed};
 use leasehold_testbed::Redis;
 
-use crate::raw::Raw;
-use crate::{Node, claim, fence, lapsed, rank, share, soon, store};
+use crate::raw::{Raw, aux};
+use crate::{Node, claim, fence, lapsed, lease_of, rank, share, soon, store};
 
 const SHORT: Duration = Duration::from_millis(400);
 
@@ -23,65 +23,58 @@ async fn a_hand_over_grants_the_rest_of_the_waiters_own_heartbeat() {
     // Pretends that 40 of the 60 seconds have passed since the last heartbeat of the waiter.
     raw.move_lease(&waiting, -40_000);
     releaser.leave(&held).await;
-    let granted = raw.left("job");
+    let granted = lease_of(&heir, "job").await;
     assert!(
         (10_000..=20_000).contains(&granted),
         "{granted} ms: not what is left of the heartbeat"
     );
     assert!(soon(heir.told(&waiting)).await.is_some());
     // From now on, neither the ttl of the releaser nor the rest of the heartbeat counts.
-    let _: i64 = raw.run(&["PEXPIRE", "job", "3000000"]);
+    raw.move_mutex("job", 3_000_000);
     releaser.enter(&claim("job")).await;
-    let clamped = raw.left("job");
+    let clamped = lease_of(&heir, "job").await;
     assert!((50_000..=60_000).contains(&clamped), "{clamped} ms");
 }
 
 /// The last fence is ahead of the clock, so only the stored fence can say where to go on.
 #[tokio::test]
 async fn a_released_mutex_goes_to_the_first_living_readers() {
-    for is_of_2145e984 in [false, true] {
-        let server = Redis::start();
-        let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
-        let held = claim("job");
-        node.acquire(&held).await;
-        let line = [u32::MAX, 1, 1, u32::MAX, 1].map(|units| share("job", units, u32::MAX));
-        for waiting in &line {
-            node.waits(waiting).await;
-        }
-        let [dead, first, second, writer, behind] = &line;
-        raw.move_lease(dead, -3_600_000);
-        let (meta_key, last) = raw.put_the_last_fence_ahead();
-        if is_of_2145e984 {
-            let meta: String = raw.run(&["GET", &meta_key]);
-            raw.run::<()>(&["SET", &meta_key, &format!("1 {last}{}", &meta[36..])]);
-        }
-        assert_eq!(node.leave(&held).await, Left::Released);
-        for (reader, next) in [(first, last + 1), (second, last + 2)] {
-            assert_eq!(fence(&node.told(reader).await.unwrap()).get(), next);
-        }
-        assert_eq!(node.leave(&held).await, Left::Gone, "the release arrives twice");
-        assert_eq!(node.waits(writer).await.rank, Some(0));
-        assert_eq!(node.waits(behind).await.rank, Some(1));
-    }
-}
-
-/// Without a stored fence, the clock gives the next fence. An unreadable fence may be greater.
-#[tokio::test]
-async fn a_mutex_is_handed_over_unless_its_fence_is_unreadable() {
     let server = Redis::start();
     let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
-    for (name, meta) in [("deleted", None), ("newer", Some("2+ 17")), ("damaged", Some("1+ x"))] {
+    let held = claim("job");
+    node.acquire(&held).await;
+    let line = [u32::MAX, 1, 1, u32::MAX, 1].map(|units| share("job", units, u32::MAX));
+    for waiting in &line {
+        node.waits(waiting).await;
+    }
+    let [dead, first, second, writer, behind] = &line;
+    raw.move_lease(dead, -3_600_000);
+    let last = raw.put_the_last_fence_ahead();
+    assert_eq!(node.leave(&held).await, Left::Released);
+    for (reader, next) in [(first, last + 1), (second, last + 2)] {
+        assert_eq!(fence(&node.told(reader).await.unwrap()).get(), next);
+    }
+    assert_eq!(node.leave(&held).await, Left::Gone, "the release arrives twice");
+    assert_eq!(node.waits(writer).await.rank, Some(0));
+    assert_eq!(node.waits(behind).await.rank, Some(1));
+}
+
+/// An unreadable lock may still have a holder.
+#[tokio::test]
+async fn a_mutex_is_handed_over_unless_its_lock_is_unreadable() {
+    let server = Redis::start();
+    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    for (name, meta) in [("deleted", None), ("newer", Some("3+ 17")), ("damaged", Some("2+ x"))] {
         let (held, waiting) = (claim(name), claim(name));
         node.acquire(&held).await;
         node.waits(&waiting).await;
-        let meta_key = raw.only_key(&format!("*:meta:{name}"));
         match meta {
-            Some(meta) => raw.run::<()>(&["SET", &meta_key, meta]),
-            None => raw.run::<()>(&["DEL", &meta_key]),
+            Some(meta) => raw.run::<()>(&["SET", &aux("meta", name), meta]),
+            None => raw.run::<()>(&["DEL", &aux("meta", name)]),
         }
-        assert_eq!(node.leave(&held).await, Left::Released);
-        let holder: Option<String> = raw.run(&["GET", name]);
-        assert_eq!(holder, meta.is_none().then(|| waiting.id.to_hex()), "{name}");
+        let left = node.store.leave(&node.session, &held).await.map_err(|error| error.kind());
+        assert_eq!(left, meta.map_or(Ok(Left::Gone), |_| Err(ErrorKind::Corrupt)), "{name}");
+        assert_eq!(server.holder(name), meta.is_none().then(|| waiting.id.to_hex()), "{name}");
     }
 }
 
@@ -131,14 +124,14 @@ async fn a_hold_that_a_failover_rewound_into_the_line_is_lost() {
     let [line_key, wait_key] =
         ["line", "wait"].map(|kind| raw.only_key(&format!("leasehold:{{*}}:{kind}:job")));
     let backup = [&line_key, &wait_key].map(|key| raw.run::<Vec<u8>>(&["DUMP", key]));
-    let value: String = raw.run(&["GET", "job"]);
+    let value: String = raw.run(&["GET", &aux("meta", "job")]);
     node.leave(&held).await;
     assert!(soon(node.told(&rewound)).await.is_some());
     // The replica that took over never received the release.
     for (key, backup) in [line_key, wait_key].iter().zip(backup) {
         raw.restore(key, &backup);
     }
-    let _: String = raw.run(&["SET", "job", &value, "PX", "30000"]);
+    let _: String = raw.run(&["SET", &aux("meta", "job"), &value]);
     assert_eq!(node.renew(&rewound).await, Renewed::Extended { lost: vec![rewound.id] });
     // The holder acts until it hears of the loss, so nobody may overtake its claim before.
     assert_eq!(rank(&node.attempt(&claim("job")).await), 1);
@@ -160,12 +153,13 @@ async fn a_hold_of_another_handle_is_not_renewed_in_line() {
         ["line", "wait"].map(|kind| raw.only_key(&format!("leasehold:{{*}}:{kind}:job")));
     let backup = [&line_key, &wait_key].map(|key| raw.run::<Vec<u8>>(&["DUMP", key]));
     // The earlier hold lapses. The answer to the other handle is the grant, so no message tells it.
-    let _: i64 = raw.run(&["DEL", "job"]);
+    let value: String = raw.run(&["GET", &aux("meta", "job")]);
+    raw.lapse("job");
     other.acquire(&held).await;
     for (key, backup) in [line_key, wait_key].iter().zip(backup) {
         raw.restore(key, &backup);
     }
-    let _: String = raw.run(&["SET", "job", &before.id.to_hex(), "PX", "30000"]);
+    let _: String = raw.run(&["SET", &aux("meta", "job"), &value]);
     assert!(!node.store.renew_hold(&node.session, &held).await.unwrap());
 }
 
@@ -218,7 +212,7 @@ async fn a_closed_session_releases_each_claim_that_it_can() {
     let _: redis::Value = raw.run(&["EVAL", damage, "0"]);
     let error = soon(node.store.close(&node.session)).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Corrupt, "{error}");
-    assert_eq!(raw.run::<Vec<String>>(&["KEYS", "whole/*"]), [""; 0]);
+    assert_eq!(raw.run::<Vec<String>>(&["KEYS", "*:whole/*"]), [""; 0]);
     until_channels(&server, 0).await;
 }
 
@@ -247,32 +241,4 @@ async fn another_process_can_go_on_with_a_session_by_its_name() {
     assert!(other.extends(&waiting).await);
     assert_eq!(other.leave(&held).await, Left::Released);
     assert!(soon(other.told(&waiting)).await.is_some(), "it hears for the session too");
-}
-
-/// A hold may end while a script runs. The script then deleted the set of the holds by an expiry in
-/// the past, and failed. Here the script reads the time a minute before it does its work.
-#[tokio::test]
-async fn a_hold_that_ends_during_a_script_is_still_counted() {
-    const LATE: &str = "
-        local real = redis
-        local redis = setmetatable({call = function(command, ...)
-          local answer = real.call(command, ...)
-          if command == 'TIME' then answer[1] = tostring(answer[1] - 60) end
-          return answer
-        end}, {__index = real})
-        local GRANTS = true\n";
-    let parts = [
-        LATE,
-        include_str!("../src/scripts/enter.lua"),
-        include_str!("../src/scripts/common.lua"),
-        include_str!("../src/scripts/line.lua"),
-        include_str!("../src/scripts/ask.lua"),
-        include_str!("../src/scripts/enter_contended.lua"),
-    ];
-    let (server, script) = (Redis::start(), parts.concat());
-    let mut raw = Raw::new(&server);
-    let keys = ["EVAL", &script, "6", "K", "M", "L", "W", "H", "tombstone"];
-    let arguments = ["aa", "30000", "30000", "ab 0 ", "wait", "1", "2"];
-    raw.run::<String>(&[&keys[..], &arguments].concat());
-    assert_eq!(raw.run::<u32>(&["ZCARD", "H"]), 1);
 }

@@ -162,7 +162,7 @@ async fn the_history_names_no_death_during_a_quarantine() {
     let holder = client().history(true).build().unwrap();
     holder.try_claim(&holder.mutex("k").unwrap()).await.unwrap();
     until(|| !server.cli(&["KEYS", "*:record:leasehold:history:k"]).is_empty()).await;
-    server.cli(&["DEL", "k", "leasehold:{life}"]);
+    server.cli(&["DEL", &server.lock_key("k").unwrap(), "leasehold:{life}"]);
     let history = client().build().unwrap().history("k").await.unwrap();
     assert_eq!(history.holds[0].state, leasehold::HoldState::Held);
 }

@@ -7,7 +7,10 @@ mod contract;
 mod cost;
 mod counting;
 mod cures;
+mod defaults;
 mod demotion;
+mod durability;
+mod eviction;
 mod examine;
 mod formats;
 mod half_open;
@@ -30,7 +33,7 @@ mod urls;
 
 use leasehold_core::{Claim, Enter, Fence, Place};
 use leasehold_scenes::node::{Node, TTL, ahead, claim, fence, share, soon, store, terms};
-use leasehold_scenes::redis::counted;
+use leasehold_scenes::redis::counted_without_probes as counted;
 
 leasehold_contract::suite!(redis_server, contract::start);
 leasehold_contract::suite!(redis_8, contract::start_8);
@@ -50,6 +53,17 @@ impl RedisNode for Node {
         let Place::Waiting(waiting) = place else { panic!("does not wait: {place:?}") };
         self.store.woken(&self.session, claim, waiting).await.unwrap()
     }
+}
+
+/// The URL with the option that mirrors each lock into its plain key.
+fn sharing(server: &leasehold_testbed::Redis) -> String {
+    format!("{}?share_keys=true", server.url())
+}
+
+/// The longest remaining lease among a key's holders, in milliseconds.
+async fn lease_of(node: &Node, key: &str) -> u128 {
+    let line = node.store.inspect(&claim(key).key).await.unwrap();
+    line.holders.iter().filter_map(|holder| holder.left).max().unwrap_or_default().as_millis()
 }
 
 /// Asks until the store answers, like a session.

@@ -3,40 +3,21 @@
 use std::time::Duration;
 
 use leasehold::ErrorKind;
-use leasehold_core::{Left, Provided, Record, Version};
-use leasehold_scenes::node::one_unit;
+use leasehold_core::{Provided, Record, Version};
 use leasehold_testbed::{Memory, Redis};
 
-use crate::raw::Raw;
-use crate::{Node, TTL, claim, share, soon};
-
-const SHORT: Duration = Duration::from_secs(1);
-
-/// Checks how long a memory lasts, in comparison with the data that it outlives. Both are in
-/// milliseconds, and were read one after the other.
-#[track_caller]
-fn assert_an_hour_longer(memory: i64, data: i64) {
-    assert!((3_590_000..=3_610_000).contains(&(memory - data)), "{memory} - {data}");
-}
+use crate::raw::{Raw, aux};
+use crate::{Node, TTL, claim, held_in_the_end, lease_of, share, soon};
 
 #[tokio::test]
 async fn fences_grow_through_a_restart_that_forgets_everything() {
     let server = Redis::start();
     let node = Node::new(&server.url()).await;
-    let before = node.acquire(&claim("job")).await;
+    let held = claim("job");
+    let before = node.acquire(&held).await;
+    node.leave(&held).await;
     server.restart(Memory::Lost);
-    let after = claim("job");
-    let granted = soon(async {
-        loop {
-            let entered =
-                node.store.enter(&node.session, &after, leasehold_core::Enter::Wait).await;
-            match entered {
-                Ok(place) => return crate::fence(&place),
-                Err(error) => assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}"),
-            }
-        }
-    });
-    assert!(granted.await > before);
+    assert!(held_in_the_end(&node, &claim("job")).await > before);
 }
 
 #[tokio::test]
@@ -47,97 +28,26 @@ async fn fences_grow_when_the_clock_was_set_back() {
     let held = claim("job");
     node.acquire(&held).await;
     node.leave(&held).await;
-    let (meta_key, ahead) = raw.put_the_last_fence_ahead();
+    let ahead = raw.put_the_last_fence_ahead();
 
     let (first, second) = (claim("job"), claim("job"));
     assert_eq!(node.acquire(&first).await.get(), ahead + 1);
     assert!(node.extends(&first).await);
-    let kept = raw.left(&meta_key);
-    assert!(kept > 3 * 3_600_000, "the memory lasts until the clock has caught up: {kept}");
     node.leave(&first).await;
     assert_eq!(node.acquire(&second).await.get(), ahead + 2);
 }
 
-#[tokio::test]
-async fn the_memory_of_a_fence_outlives_the_hold_by_an_hour() {
-    let server = Redis::start();
-    let day = Node::with_ttl(&server.url(), Duration::from_hours(24)).await;
-    let mut raw = Raw::new(&server);
-    let held = claim("job");
-    day.acquire(&held).await;
-    let meta_key = raw.only_key("leasehold:{*}:meta:job");
-    for _ in 0..2 {
-        let (lease, memory) = (raw.left("job"), raw.left(&meta_key));
-        assert_an_hour_longer(memory, lease);
-        // Each renewal extends the life of the memory.
-        let _: i64 = raw.run(&["PEXPIRE", &meta_key, "500000"]);
-        assert!(day.extends(&held).await);
-    }
-    day.reserve(&held).await.unwrap();
-    day.enter(&claim("job")).await;
-    for kind in ["line", "wait", "meta"] {
-        let name = raw.only_key(&format!("leasehold:{{*}}:{kind}:job"));
-        assert!(raw.left(&name) > 0, "{kind} is immortal");
-    }
-    // The release grants the next claim, and writes the memory of its fence.
-    assert_eq!(day.leave(&held).await, Left::Released);
-    let (lease, memory) = (raw.left("job"), raw.left(&meta_key));
-    assert_an_hour_longer(memory, lease);
-}
-
 /// The client counts its lease from the last request that was answered.
 #[tokio::test]
-async fn asking_again_extends_a_mutex_and_its_memory() {
+async fn asking_again_extends_a_mutex() {
     let server = Redis::start();
     let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
     let held = claim("job");
     let fence = node.acquire(&held).await;
-    let meta_key = raw.only_key("leasehold:{*}:meta:job");
-    for name in ["job", &meta_key] {
-        let _: i64 = raw.run(&["PEXPIRE", name, "60000"]);
-    }
+    raw.move_mutex("job", -540_000);
     assert_eq!(node.acquire(&held).await, fence);
-    let (lease, memory) = (raw.left("job"), raw.left(&meta_key));
+    let lease = lease_of(&node, "job").await;
     assert!((500_000..=600_000).contains(&lease), "{lease}");
-    assert_an_hour_longer(memory, lease);
-}
-
-/// A full server may evict the memory and not the hold.
-#[tokio::test]
-async fn a_hold_without_its_memory_goes_on_with_a_greater_fence() {
-    let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
-    let held = claim("job");
-    let first = node.acquire(&held).await;
-    let meta_key = raw.only_key("leasehold:{*}:meta:job");
-    let _: String = raw.run(&["SET", &meta_key, "nonsense"]);
-    assert!(node.extends(&held).await, "data of others end no hold");
-    let _: i64 = raw.run(&["DEL", &meta_key]);
-    assert!(node.extends(&held).await);
-    assert!(node.amend(&one_unit(&held)).await);
-    assert_eq!(node.reserve(&held).await, None, "the last fence is not known");
-    let second = node.acquire(&held).await;
-    assert!(second > first, "{second} after {first}");
-    assert_eq!(node.acquire(&held).await, second);
-    assert_eq!(node.leave(&held).await, Left::Released);
-    assert!(node.acquire(&claim("job")).await > second);
-}
-
-#[tokio::test]
-async fn a_line_lasts_as_long_as_its_most_patient_waiter() {
-    let server = Redis::start();
-    let (patient, hasty) = (
-        Node::with_ttl(&server.url(), Duration::from_hours(1)).await,
-        Node::with_ttl(&server.url(), SHORT).await,
-    );
-    let mut raw = Raw::new(&server);
-    patient.acquire(&claim("job")).await;
-    patient.enter(&claim("job")).await;
-    hasty.enter(&claim("job")).await;
-    for kind in ["line", "wait"] {
-        let name = raw.only_key(&format!("leasehold:{{*}}:{kind}:job"));
-        assert!(raw.left(&name) > 3_600_000, "{kind}");
-    }
 }
 
 #[tokio::test]
@@ -146,20 +56,13 @@ async fn the_next_look_clamps_a_hold_after_a_step_of_the_clock() {
     let short = Node::with_ttl(&server.url(), Duration::from_mins(1)).await;
     let node = Node::new(&server.url()).await;
     let mut raw = Raw::new(&server);
-    for (stretch, later) in [(&["PEXPIRE", "job", "86400000"][..], 61), (&["PERSIST", "job"], 122)]
-    {
-        let (held, waiting) = (claim("job"), claim("job"));
-        short.acquire(&held).await;
-        let _: i64 = raw.run(stretch);
-        assert!(short.extends(&held).await);
-        assert!((0..=60_000).contains(&raw.left("job")), "its own renewal clamps");
-        // The holder is dead: it does not renew any more.
-        let _: i64 = raw.run(stretch);
-        node.waits(&waiting).await;
-        server.set_clock(later);
-        node.acquire(&waiting).await;
-        node.leave(&waiting).await;
-    }
+    let (held, waiting) = (claim("job"), claim("job"));
+    short.acquire(&held).await;
+    // The holder is dead: it does not renew any more.
+    raw.move_mutex("job", 86_400_000);
+    node.waits(&waiting).await;
+    server.set_clock(61);
+    node.acquire(&waiting).await;
 }
 
 #[tokio::test]
@@ -174,7 +77,7 @@ async fn after_a_clock_set_back_a_waiter_is_dead_until_it_renews() {
     raw.move_lease(&ahead, 3_600_000);
     node.leave(&held).await;
     assert!(soon(node.told(&behind)).await.is_some());
-    assert!(raw.left("job") <= 600_000);
+    assert!(lease_of(&node, "job").await <= 600_000);
 }
 
 #[tokio::test]
@@ -185,10 +88,10 @@ async fn foreign_data_are_reported_and_nothing_is_granted_over_them() {
     let held = claim("job");
     node.acquire(&held).await;
     node.leave(&held).await;
-    let meta_key = raw.only_key("leasehold:{*}:meta:job");
+    let meta_key = aux("meta", "job");
     let spoils: [&[&str]; 4] = [
         &["SET", &meta_key, "nonsense"],
-        &["SET", &meta_key, "2- 17 the layout of a later version"],
+        &["SET", &meta_key, "3- 17 the layout of a later version"],
         &["SET", &meta_key, "1- 99999999999999999999 1 1 ab ab 0 "],
         &["HSET", &meta_key, "a", "b"],
     ];
@@ -201,47 +104,8 @@ async fn foreign_data_are_reported_and_nothing_is_granted_over_them() {
         let both = [claim("free"), claim("job")];
         let entered = node.store.enter_all(&node.session, &both).await;
         assert_eq!(entered.unwrap_err().kind(), ErrorKind::Corrupt, "{spoil:?}");
-        assert_eq!(raw.run::<i64>(&["EXISTS", "job", "free"]), 0, "{spoil:?}");
+        assert_eq!(server.holder("free"), None, "{spoil:?}");
     }
-}
-
-#[tokio::test]
-async fn nothing_that_is_kept_of_shares_and_records_is_immortal() {
-    let server = Redis::start();
-    let day = Node::with_ttl(&server.url(), Duration::from_hours(24)).await;
-    let node = Node::new(&server.url()).await;
-    let mut raw = Raw::new(&server);
-    let (long, brief, waiting) = (share("job", 1, 3), share("job", 1, 3), share("job", 3, 3));
-    day.acquire(&long).await;
-    node.acquire(&brief).await;
-    node.enter(&waiting).await;
-    assert!(node.extends(&brief).await && node.extends(&waiting).await);
-    let record = Record::new(b"kept", TTL).unwrap();
-    assert!(node.store.write(&long.key, Provided::Unchanged(None), &record).await.unwrap());
-    let names: Vec<String> = raw.run(&["KEYS", "*"]);
-    assert_eq!(names.len(), 7, "{names:?}");
-    for name in &names {
-        assert!(raw.left(name) > 0, "{name} is immortal");
-    }
-    let [lease, memory, line, hold] =
-        ["job", "*:meta:job", "*:line:job", "*:hold:job"].map(|name| {
-            let name = raw.only_key(name);
-            raw.left(&name)
-        });
-    // This also holds after a shorter hold was granted and renewed.
-    assert_an_hour_longer(memory, lease);
-    assert!(line > lease && hold >= lease - 60_000, "{line}, {hold}, {lease}");
-    let [record, version] = ["*:record:job", "*:version:job"].map(|name| {
-        let name = raw.only_key(name);
-        raw.left(&name)
-    });
-    assert_an_hour_longer(version, record);
-    // Afterwards only the memories are left.
-    for (of, claim) in [(&day, &long), (&node, &brief), (&node, &waiting)] {
-        of.leave(claim).await;
-    }
-    let names: Vec<String> = raw.run(&["KEYS", "*"]);
-    assert_eq!(names.len(), 3, "{names:?}");
 }
 
 #[tokio::test]
@@ -251,15 +115,15 @@ async fn fences_of_shares_grow_through_a_flush_and_a_clock_set_back() {
     let mut raw = Raw::new(&server);
     let crowd: Vec<_> = (0..4).map(|_| share("job", 1, 9)).collect();
     node.acquire(&crowd[0]).await;
-    let (meta_key, ahead) = raw.put_the_last_fence_ahead();
+    let ahead = raw.put_the_last_fence_ahead();
     assert_eq!(node.acquire(&crowd[1]).await.get(), ahead + 1);
     let last = node.acquire(&crowd[2]).await;
     assert_eq!(last.get(), ahead + 2);
     assert!(node.extends(&crowd[2]).await);
-    let kept = raw.left(&meta_key);
-    assert!(kept > 3 * 3_600_000, "the memory lasts until the clock has caught up: {kept}");
     assert_eq!(node.acquire(&crowd[2]).await, last, "asking again gives the same fence");
+    drop(node);
     let _: String = raw.run(&["FLUSHALL"]);
+    let node = Node::new(&server.url()).await;
     assert!(node.acquire(&crowd[3]).await.get() > ahead - 3 * 3_600_000_000);
 }
 
@@ -333,7 +197,9 @@ async fn reserved_fences_are_never_ahead_of_the_clock() {
         assert!(fences.first > last, "{fences:?} after {last}");
         last = fences.last();
     }
+    node.leave(&held).await;
     server.cli(&["FLUSHALL"]);
+    server.establish();
     let next = claim("job");
     let fence = node.acquire(&next).await;
     assert!(fence > last, "{fence} after {last}");

@@ -108,11 +108,12 @@ async fn a_server_that_restarts_during_a_wait_wakes_the_waiter() {
     soon(waiter.store.disturbed(&waiter.session)).await;
     assert_eq!(soon(waiter.told(&waiting)).await, None);
     assert_eq!(waiter.renew(&waiting).await, Renewed::Extended { lost: vec![waiting.id] });
-    soon(waiter.wait(&claim("job"))).await;
     assert_eq!(
         soon(renew_until_answered(&holder, &held)).await,
-        Renewed::Extended { lost: vec![held.id] }
+        Renewed::Extended { lost: vec![] }
     );
+    holder.leave(&held).await;
+    soon(waiter.wait(&claim("job"))).await;
 }
 
 async fn renew_until_answered(node: &Node, held: &leasehold_core::Claim) -> Renewed {

@@ -149,7 +149,8 @@ async fn a_hold_that_another_handle_renewed_outlasts_a_restart() {
     let held = claim("k");
     alice.acquire(&held).await;
     // The other handle renews it. On a slow machine, the lease may have ended before.
-    redis.cli(&["SET", "k", &held.id.to_hex(), "PX", "900000"]);
+    let lock = redis.lock_key("k").unwrap();
+    redis.cli(&["SET", &lock, &redis.cli(&["GET", &lock]).replace(" 2000 ", " 900000 ")]);
     // sleep: the deadline that alice knows has to pass.
     tokio::time::sleep(SHORT).await;
     redis.restart(Memory::Kept);
@@ -190,11 +191,13 @@ async fn a_hold_whose_process_has_ended_is_not_put_back() {
 
 /// The same without the option. This shows that the test above would notice its absence.
 #[tokio::test]
-async fn without_a_grace_a_crash_gives_the_lock_to_two() {
+async fn without_the_option_a_holder_that_is_cut_off_loses_its_lock() {
     let redis = Redis::start();
     let alice = Node::with_ttl(&redis.url(), LEASE).await;
     alice.acquire(&claim("k")).await;
     let until = clock::now() + LEASE / 2;
+    // Alice is cut off, and cannot restore her hold.
+    drop(alice);
     redis.restart(Memory::Lost);
     Node::with_ttl(&redis.url(), LEASE).await.acquire(&claim("k")).await;
     assert!(clock::now() < until, "alice may still work");
@@ -225,7 +228,7 @@ async fn a_line_that_survived_does_not_move_during_the_quarantine() {
 
 /// The data of the key `k`: the name of each of its keys, and the dump.
 fn dump(raw: &mut Raw) -> Vec<(String, Vec<u8>)> {
-    let names: Vec<String> = raw.run(&["KEYS", "*k"]);
+    let names: Vec<String> = raw.run(&["KEYS", "*:k"]);
     let each = names.into_iter().map(|name| {
         let dump = raw.run(&["DUMP", &name]);
         (name, dump)
@@ -292,7 +295,7 @@ async fn a_hold_comes_back_although_old_data_has_no_room() {
     }
 }
 
-/// The server may have evicted the data of an earlier hold. Its owner is unknown then.
+/// Somebody may have deleted the data of an earlier hold. Its owner is unknown then.
 #[tokio::test]
 async fn a_hold_replaces_an_earlier_one_whose_data_is_gone() {
     let redis = Redis::options().append_only().start();
@@ -479,7 +482,7 @@ async fn a_replica_that_takes_over_grants_nothing_new_at_first() {
     Node::with_ttl(&url(&primary, LEASE), LEASE).await.acquire(&claim("old")).await;
     replica.cli(&["REPLICAOF", "127.0.0.1", &primary.port().to_string()]);
     soon(async {
-        while replica.cli(&["EXISTS", "old"]).trim() != "1" {
+        while replica.holder("old").is_none() {
             tokio::task::yield_now().await;
         }
     })

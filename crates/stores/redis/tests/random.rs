@@ -147,7 +147,7 @@ impl World {
     /// Ends the leases of all holders of a key. The rule in memory cannot end the lease of one
     /// claim, so there the claims are revoked.
     async fn lapse(&mut self, key: &str, by: usize) {
-        if self.raw.run::<i64>(&["DEL", key]) == 0 {
+        if !self.raw.lapse(key) {
             return;
         }
         let key = claim(key).key;
@@ -241,6 +241,7 @@ async fn a_thousand_random_steps_agree_with_the_rule() {
     let server = Redis::start();
     for seed in 0..8 {
         let _: String = Raw::new(&server).run(&["FLUSHALL"]);
+        server.establish();
         let mut world = World::new(&server).await;
         let mut random = Random::new(seed);
         for step in 0..1000 {

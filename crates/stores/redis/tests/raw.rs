@@ -1,8 +1,14 @@
 //! A client that knows nothing of leasehold.
 
 use leasehold_core::Claim;
+use leasehold_core::slot::tag;
 use leasehold_testbed::Redis;
 use redis::{Connection, FromRedisValue};
+
+/// The name of one of the store's keys for a lock.
+pub(crate) fn aux(kind: &str, key: &str) -> String {
+    format!("leasehold:{{{}}}:{kind}:{key}", tag(key))
+}
 
 pub(crate) struct Raw(Connection);
 
@@ -32,15 +38,43 @@ impl Raw {
     }
 
     /// Pretends that the last grant of `job` was made when the clock was three hours ahead. Returns
-    /// the key with the memory of its fence, and this fence.
-    pub(crate) fn put_the_last_fence_ahead(&mut self) -> (String, u64) {
-        let meta_key = self.only_key("leasehold:{*}:meta:job");
-        let meta: String = self.run(&["GET", &meta_key]);
-        let mut fields: Vec<String> = meta.splitn(3, ' ').map(ToOwned::to_owned).collect();
-        let ahead = fields[1].parse::<u64>().unwrap() + 3 * 3_600_000_000;
-        fields[1] = ahead.to_string();
-        let _: String = self.run(&["SET", &meta_key, &fields.join(" ")]);
-        (meta_key, ahead)
+    /// that fence.
+    pub(crate) fn put_the_last_fence_ahead(&mut self) -> u64 {
+        let index = format!("leasehold:{{{}}}:due", tag("job"));
+        let last: f64 = self.run(&["ZINCRBY", &index, "10800000000", ""]);
+        let ahead = format!("{last:.0}");
+        if self.run::<bool>(&["EXISTS", &aux("meta", "job")]) {
+            self.change_lock("job", 3, |_| ahead.parse().unwrap());
+        }
+        ahead.parse().unwrap()
+    }
+
+    /// Changes one of the sixteen-digit numbers in a lock, by its position among the fields.
+    fn change_lock(&mut self, key: &str, at: usize, change: impl FnOnce(i64) -> i64) {
+        let lock: String = self.run(&["GET", &aux("meta", key)]);
+        let mut fields: Vec<String> = lock.split(' ').map(ToOwned::to_owned).collect();
+        fields[at] = format!("{:016}", change(fields[at].parse().unwrap()));
+        let _: String = self.run(&["SET", &aux("meta", key), &fields.join(" ")]);
+    }
+
+    /// Pretends that a mutex was last renewed so many milliseconds later.
+    pub(crate) fn move_mutex(&mut self, key: &str, millis: i64) {
+        self.change_lock(key, 2, |renewed| renewed + millis * 1000);
+    }
+
+    /// Pretends that the leases of all holders of a key have expired. Returns whether it had any.
+    pub(crate) fn lapse(&mut self, key: &str) -> bool {
+        const TWO_DAYS: i64 = 2 * 86_400_000;
+        let lock: Option<String> = self.run(&["GET", &aux("meta", key)]);
+        if lock.is_some_and(|lock| !lock.starts_with("2+ - ")) {
+            self.move_mutex(key, -TWO_DAYS);
+            return true;
+        }
+        let holders: Vec<String> = self.run(&["ZRANGE", &aux("hold", key), "0", "-1"]);
+        for id in &holders {
+            self.move_entry(key, id, -TWO_DAYS);
+        }
+        !holders.is_empty()
     }
 
     /// The rest of a key's TTL, in milliseconds.
@@ -51,14 +85,17 @@ impl Raw {
     /// Pretends that the lease of a claim in line ends later by so many milliseconds. Returns its
     /// new end.
     pub(crate) fn move_lease(&mut self, claim: &Claim, millis: i64) -> i64 {
-        let wait_key = self.only_key(&format!("leasehold:{{*}}:wait:{}", claim.key));
-        let id = claim.id.to_hex();
-        let entry: String = self.run(&["HGET", &wait_key, &id]);
+        self.move_entry(claim.key.as_str(), &claim.id.to_hex(), millis)
+    }
+
+    fn move_entry(&mut self, key: &str, id: &str, millis: i64) -> i64 {
+        let wait_key = aux("wait", key);
+        let entry: String = self.run(&["HGET", &wait_key, id]);
         let (expiry, rest) = entry.split_once(' ').unwrap();
         let expiry = expiry.parse::<i64>().unwrap() + millis;
-        let _: i64 = self.run(&["HSET", &wait_key, &id, &format!("{expiry} {rest}")]);
+        let _: i64 = self.run(&["HSET", &wait_key, id, &format!("{expiry} {rest}")]);
         let hold_key = wait_key.replace("}:wait:", "}:hold:");
-        let _: i64 = self.run(&["ZADD", &hold_key, "XX", &expiry.to_string(), &id]);
+        let _: i64 = self.run(&["ZADD", &hold_key, "XX", &expiry.to_string(), id]);
         expiry
     }
 
@@ -66,14 +103,10 @@ impl Raw {
     /// each other.
     pub(crate) fn set_clock_back(&mut self, holders: &[&Claim]) {
         const HOUR: i64 = 3_600_000;
-        let key = holders[0].key.as_str();
-        let last = holders.iter().map(|holder| self.move_lease(holder, HOUR)).max().unwrap();
-        let value: String = self.run(&["GET", key]);
-        let (before, seen) = value.rsplit_once(':').unwrap();
-        let value = format!("{before}:{}", seen.parse::<i64>().unwrap() + HOUR * 1000);
-        let _: String = self.run(&["SET", key, &value, "PXAT", &last.to_string()]);
-        let hold_key = self.only_key(&format!("leasehold:{{*}}:hold:{key}"));
-        let _: i64 = self.run(&["PEXPIREAT", &hold_key, &last.to_string()]);
+        for holder in holders {
+            self.move_lease(holder, HOUR);
+        }
+        self.change_lock(holders[0].key.as_str(), 2, |seen| seen + HOUR * 1000);
     }
 
     pub(crate) fn script(&mut self, text: &str, key: &str, argument: &str) -> i64 {

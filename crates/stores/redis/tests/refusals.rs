@@ -11,7 +11,7 @@ use tokio::io::{AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::raw::Raw;
-use crate::{Node, TTL, claim, share, soon, store, terms};
+use crate::{Node, TTL, claim, lease_of, share, soon, store, terms};
 
 async fn refused(node: &Node, key: &str) -> Error {
     node.store.enter(&node.session, &claim(key), Enter::Wait).await.unwrap_err()
@@ -42,7 +42,7 @@ async fn a_full_memory_stops_grants_and_neither_renewals_nor_releases() {
     set(&mut raw, "maxmemory", "1mb");
     had_no_effect(&refused(&node, "new").await, ErrorKind::Full, "maxmemory");
     had_no_effect(&refused(&node, "job").await, ErrorKind::Full, "maxmemory");
-    assert_eq!(raw.run::<i64>(&["EXISTS", "new"]), 0);
+    assert_eq!(server.holder("new"), None);
     assert!(node.extends(&held).await, "the hold goes on");
     assert_eq!(node.leave(&held).await, Left::Released);
     let next = soon(node.told(&waiting)).await;
@@ -63,17 +63,17 @@ async fn a_full_memory_ends_no_hold_of_readers_and_slots() {
     for held in [&mutex, &reader, &slot] {
         node.acquire(held).await;
     }
+    raw.move_lease(&reader, -540_000);
+    raw.move_lease(&slot, -540_000);
+    raw.move_mutex("mutex", -540_000);
     let _: String = raw.run(&["SET", "big", &"x".repeat(1 << 20)]);
     set(&mut raw, "maxmemory", "1mb");
     had_no_effect(&refused(&node, "new").await, ErrorKind::Full, "maxmemory");
-    for key in ["rows", "pool", "mutex"] {
-        let _: i64 = raw.run(&["PEXPIRE", key, "60000"]);
-    }
     let roll = [reader.clone(), slot.clone(), mutex.clone()];
     let renewed = node.store.renew(&node.session, &roll).await.unwrap();
     assert_eq!(renewed, Renewed::Extended { lost: Vec::new() });
     for key in ["rows", "pool", "mutex"] {
-        assert!(raw.left(key) > 60_000, "{key} was extended");
+        assert!(lease_of(&node, key).await > 60_000, "{key} was extended");
     }
     // The end of the work can be recorded, too.
     let record = Record::new(b"done", Record::MIN_KEEP).unwrap();
@@ -211,25 +211,6 @@ async fn a_proxy_that_speaks_http_for_a_while_ends_no_wait() {
 }
 
 #[tokio::test]
-async fn the_holder_of_an_evicted_lock_learns_it_and_the_fence_grows() {
-    let server = Redis::start();
-    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
-    let held = claim("job");
-    let first = node.acquire(&held).await;
-    set(&mut raw, "maxmemory-policy", "allkeys-lru");
-    set(&mut raw, "maxmemory", "1");
-    // Any write evicts keys, and there is never enough room.
-    for _ in 0..100 {
-        let _: Result<String, _> = raw.attempt(&["SET", "filler", "x"]);
-    }
-    assert_eq!(raw.run::<i64>(&["DBSIZE"]), 0, "the key and its memory");
-    assert_eq!(node.renew(&held).await, Renewed::Extended { lost: vec![held.id] });
-    assert_eq!(node.leave(&held).await, Left::Gone);
-    set(&mut raw, "maxmemory", "0");
-    assert!(node.acquire(&claim("job")).await > first);
-}
-
-#[tokio::test]
 async fn too_few_replicas_stop_every_write() {
     let server = Redis::start();
     let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
@@ -241,7 +222,7 @@ async fn too_few_replicas_stop_every_write() {
     had_no_effect(&renewed.unwrap_err(), ErrorKind::Unavailable, "min-replicas-to-write");
     let left = node.store.leave(&node.session, &held).await;
     had_no_effect(&left.unwrap_err(), ErrorKind::Unavailable, "min-replicas-to-write");
-    assert_eq!(raw.run::<String>(&["GET", "job"]), held.id.to_hex());
+    assert_eq!(server.holder("job"), Some(held.id.to_hex()));
     set(&mut raw, "min-replicas-to-write", "0");
     assert_eq!(node.acquire(&held).await, first, "asked again");
     assert_eq!(node.leave(&held).await, Left::Released);

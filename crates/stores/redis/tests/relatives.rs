@@ -37,7 +37,7 @@ async fn only_a_primary_grants() {
         let finding = found.about("role").next().unwrap();
         assert!(finding.severity == Severity::Danger && finding.says.contains(role), "{found:?}");
     }
-    assert_eq!(server.cli(&["EXISTS", "k"]), "0");
+    assert_eq!(server.holder("k"), None);
     // This is Dragonfly's word for a replica, which may become the primary.
     let node = Node::new(&server.url_on(with_role(&server, "slave").await)).await;
     let error = node.try_enter(&claim("k"), Enter::Try).await.unwrap_err();

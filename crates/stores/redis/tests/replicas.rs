@@ -13,7 +13,7 @@ async fn servers() -> (TestRedis, TestRedis) {
     servers_of(TestRedis::options()).await
 }
 
-async fn servers_of(options: RedisOptions) -> (TestRedis, TestRedis) {
+pub(crate) async fn servers_of(options: RedisOptions) -> (TestRedis, TestRedis) {
     let (primary, replica) = (options.clone().start(), options.start());
     replica.cli(&["REPLICAOF", "127.0.0.1", &primary.port().to_string()]);
     soon(async {

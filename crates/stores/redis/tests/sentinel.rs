@@ -58,20 +58,19 @@ async fn shares_and_records_go_on_after_a_failover() {
 }
 
 #[tokio::test]
-async fn a_grant_that_no_replica_has_is_lost_and_the_fence_grows() {
+async fn a_grant_that_no_replica_has_is_restored_and_the_fence_grows() {
     let servers = servers();
     let (node, other) = (Node::new(&servers.url()).await, Node::new(&servers.url()).await);
     let (held, next) = (claim("job"), claim("job"));
-    node.acquire(&claim("before")).await;
     // The replica is cut off before the grant, so it does not receive it.
     servers.servers()[1].cli(&["REPLICAOF", "NO", "ONE"]);
-    let lost = node.acquire(&held).await;
+    let before = node.acquire(&held).await;
     servers.servers()[0].kill();
     servers.until_primary(1);
-    let after = held_in_the_end(&other, &next).await;
-    assert!(after > lost, "{after:?} after {lost:?}");
-    let renewed = node.renew_at_last(std::slice::from_ref(&held)).await;
-    assert_eq!(renewed, Renewed::Extended { lost: vec![held.id] }, "the holder learns of it");
+    held_in_the_end(&other, &claim("another")).await;
+    assert_eq!(other.waits(&next).await.holder.unwrap().claim, Some(held.id));
+    assert_eq!(node.leave(&held).await, Left::Released);
+    assert!(held_in_the_end(&other, &next).await > before);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -81,11 +80,10 @@ async fn with_a_grace_a_failover_gives_no_lock_to_two() {
     failover.assert_the_hold_is_kept().await;
 }
 
-/// The same without the option. This shows that the test above would notice its absence.
 #[tokio::test(flavor = "multi_thread")]
-async fn without_a_grace_a_failover_gives_the_lock_to_two() {
+async fn by_default_a_failover_gives_no_lock_to_two() {
     let (_servers, failover) = under_writers("").await;
-    failover.assert_two_hold().await;
+    failover.assert_the_hold_is_restored().await;
 }
 
 /// A replica takes over that lacks the last grants.
@@ -123,12 +121,12 @@ async fn a_running_primary_is_left_when_sentinels_name_another() {
     // The sentinels cannot have told the old primary yet that it is not the primary any more.
     servers.servers()[0].resume();
     let first = held_in_the_end(&node, &held).await;
-    let inspected = servers.servers()[1].cli(&["GET", "job"]);
+    let inspected = servers.servers()[1].holder("job").unwrap();
     assert_eq!(inspected, held.id.to_hex(), "asked where the sentinels say");
     assert_eq!(node.leave(&held).await, Left::Released);
     let next = claim("job");
     assert!(node.acquire(&next).await > first);
-    assert_eq!(servers.servers()[1].cli(&["GET", "job"]), next.id.to_hex());
+    assert_eq!(servers.servers()[1].holder("job").unwrap(), next.id.to_hex());
 }
 
 /// Until the replicas are reconfigured, the sentinel that leads a failover reports the new epoch
@@ -141,7 +139,7 @@ async fn clients_use_the_new_primary_during_a_planned_failover() {
     let _slow_replica = servers.begin_planned_failover();
     let is_on_new_primary = async |node: &Node, key: &str| {
         held_in_the_end(node, &claim(key)).await;
-        !servers.servers()[1].cli(&["KEYS", &format!("*:meta:{key}")]).is_empty()
+        servers.servers()[1].holder(key).is_some()
     };
     let new = Node::new(&servers.url_of_first_sentinel()).await;
     assert!(is_on_new_primary(&new, "new").await);
@@ -315,7 +313,7 @@ async fn a_grant_counts_only_when_the_replicas_have_it() {
     let (node, other) = (Node::new(&url).await, Node::new(&url).await);
     let (held, waiting) = (claim("job"), claim("job"));
     let first = node.acquire(&held).await;
-    assert_eq!(servers.servers()[1].cli(&["GET", "job"]), held.id.to_hex(), "the replica has it");
+    assert_eq!(servers.servers()[1].holder("job").unwrap(), held.id.to_hex(), "the replica has it");
 
     // The waiter confirms the grant by a request, because the connection of another client wrote
     // it.

@@ -75,8 +75,8 @@ async fn nothing_is_immortal_and_counters_outlive_their_tokens() {
     assert!(count(&servers, outlives) >= 2, "after a renewal");
     other.waits(&claim("job")).await;
     let all_end = |redis: &Redis| {
-        let names = redis.cli(&["KEYS", "*"]);
-        names.lines().count() == 3 && names.lines().all(|name| left(redis, name) > 0)
+        let names = redis.keys();
+        names.len() == 3 && names.iter().all(|name| left(redis, name) > 0)
     };
     assert!(count(&servers, all_end) >= 2, "the token, the counter and the claims that wait");
 }

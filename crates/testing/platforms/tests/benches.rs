@@ -101,6 +101,7 @@ async fn sever(bench: &StoreBench, key: &Key) -> usize {
         }
         Place::Prefix(prefix) => {
             let key = format!("{prefix}{}", key.as_str());
+            let key = format!("leasehold:{{{}}}:meta:{key}", leasehold_core::slot::tag(&key));
             redis::cmd("DEL").arg(key).query(&mut redis_connection(&bench.url)).expect("deletes")
         }
         Place::Schema(schema) => {

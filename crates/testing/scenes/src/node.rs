@@ -59,11 +59,25 @@ impl Node {
     }
 
     pub async fn enter(&self, claim: &Claim) -> Place {
-        answer(|| self.try_enter(claim, Enter::Wait)).await.unwrap()
+        self.request(claim, Enter::Wait).await
     }
 
     pub async fn attempt(&self, claim: &Claim) -> Place {
-        answer(|| self.try_enter(claim, Enter::Try)).await.unwrap()
+        self.request(claim, Enter::Try).await
+    }
+
+    /// Waits out a brief quarantine, like a client.
+    async fn request(&self, claim: &Claim, enter: Enter) -> Place {
+        loop {
+            let place = answer(|| self.try_enter(claim, enter)).await.unwrap();
+            let (Place::Refused(ahead) | Place::Waiting(Waiting { ahead, .. })) = &place else {
+                return place;
+            };
+            let brief = self.store.guarantees().brief_quarantine;
+            let Some(left) = ahead.quarantine().filter(|left| *left < brief) else { return place };
+            // sleep: the store has said when it grants again.
+            tokio::time::sleep(left).await;
+        }
     }
 
     /// Enters a claim that must be granted immediately.

@@ -19,8 +19,15 @@ pub fn counted(redis: &Redis) -> BTreeMap<String, u64> {
         Some((command.to_owned(), fields.split(',').next()?.parse().ok()?))
     };
     let mut counted: BTreeMap<_, _> = text.lines().filter_map(calls).collect();
-    // Exclude the test's own commands and the store's periodic role check.
+    // Exclude the test's own commands, and the store's periodic checks of the role and the life.
     let own = ["info", "config|resetstat", "select", "client|setinfo", "auth", "hello"];
     counted.retain(|command, _| !own.contains(&command.as_str()));
+    counted
+}
+
+/// Like [`counted`], without the `MGET` with which a holder checks the server's life.
+pub fn counted_without_probes(redis: &Redis) -> BTreeMap<String, u64> {
+    let mut counted = counted(redis);
+    counted.remove("mget");
     counted
 }

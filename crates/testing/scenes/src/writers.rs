@@ -133,10 +133,17 @@ impl Failover {
 
     /// Asserts that the hold survives the quarantine, all writers resume, and safety holds.
     pub async fn assert_the_hold_is_kept(self) {
+        self.writers.more(Self::BUSY, 10).await;
+        let is_late = clock::now() > self.promised.to;
+        assert!(is_late, "the writers went on before the forgotten leases had ended");
+        self.assert_the_hold_is_restored().await;
+    }
+
+    /// Like [`Failover::assert_the_hold_is_kept`], but the writers may resume at any time.
+    pub async fn assert_the_hold_is_restored(self) {
         let Self { writers, guard, promised, .. } = self;
         writers.more(Self::BUSY, 10).await;
         let to = clock::now();
-        assert!(to > promised.to, "the writers went on before the forgotten leases had ended");
         guard.check().expect("the hold was put back and renewed");
         assert_eq!(soon(guard.release()).await.unwrap(), Released::Held);
         writers.written.lock().unwrap().push(Section { to, ..promised });

@@ -145,7 +145,9 @@ fn another_way_to_a_store_promises_the_same() {
 /// After a crash, the servers refuse only leasehold for the time of `quarantine`.
 #[test]
 fn with_grace_no_other_library_is_excluded() {
-    for url in ["redis://nowhere?quarantine=30s", "redlock://a,b,c?quarantine=30s"] {
+    assert!(has("redis://nowhere?share_keys=true", Property::ForeignClients));
+    for url in ["redis://nowhere?share_keys=true&quarantine=30s", "redlock://a,b,c?quarantine=30s"]
+    {
         assert!(!has(url, Property::ForeignClients), "{url}");
     }
     // The tests of the crash delete all data of the server, so a loss of power takes no more.

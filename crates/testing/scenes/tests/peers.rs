@@ -21,7 +21,11 @@ const SHORT: Duration = Duration::from_millis(1500);
 const PATIENCE: Duration = Duration::from_mins(1);
 
 fn client(redis: &Redis) -> Client {
-    Client::open(&patient(&redis.url())).unwrap()
+    Client::open(&patient(&sharing(&redis.url()))).unwrap()
+}
+
+fn sharing(url: &str) -> String {
+    format!("{url}?share_keys=true")
 }
 
 fn milliseconds(ttl: Duration) -> String {
@@ -80,7 +84,7 @@ async fn in_a_cluster_ours_and_a_peers_lock_exclude_each_other() {
     let node = &cluster.nodes()[cluster.serving(KEY, 0)];
     let mut peer = holder_at(Library::RedisPy, &url, LONG);
     let token = node.cli(&["GET", KEY]);
-    let mutex = Client::open(&url).unwrap().mutex(KEY).unwrap();
+    let mutex = Client::open(&sharing(&url)).unwrap().mutex(KEY).unwrap();
     assert!(matches!(mutex.attempt().await.unwrap(), Attempt::Refused(_)));
     assert_eq!(node.cli(&["GET", KEY]), token, "their hold is left alone");
     let waiting = tokio::spawn({
@@ -140,7 +144,7 @@ fn a_peer_follows_ours_that_crashed_when_its_lease_has_lapsed() {
     }
     for library in Library::ALL {
         let redis = Redis::start();
-        let mut ours = Worker::start(&test_name!(), &redis.url());
+        let mut ours = Worker::start(&test_name!(), &sharing(&redis.url()));
         assert_eq!(ours.line(), "held");
         let mut peer = Peer::start(library, &["hold", &redis.url(), KEY, LONG]);
         peer.expect("waiting");

@@ -54,7 +54,15 @@ impl RedisCluster {
             assert_eq!(node.cli(&["CLUSTER", "REPLICATE", &primary]), "OK");
         }
         cluster.until_well();
+        cluster.establish();
         cluster
+    }
+
+    /// Like [`Redis::establish`], for the initial primaries.
+    pub fn establish(&self) {
+        for (node, tag) in self.nodes.iter().zip(crate::redis::LAST_TAGS) {
+            node.establish_in(tag);
+        }
     }
 
     /// Distributes the slots and introduces the nodes to each other.

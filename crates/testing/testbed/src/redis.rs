@@ -26,6 +26,9 @@ const NODE_DELAY: i64 = 3;
 /// a machine stall does not cause a failover.
 pub(crate) const FAILURE_TIMEOUT_MS: &str = "300000";
 
+/// The hash tags of the last slot in each third of a cluster.
+pub(crate) const LAST_TAGS: [&str; 3] = ["g1m", "8ps", "hia"];
+
 /// Options for a server: `Redis::options().password("s3cret").tls().start()`.
 #[derive(Debug, Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
@@ -37,6 +40,7 @@ pub struct RedisOptions {
     tls: bool,
     client_certificates: bool,
     append_only: bool,
+    is_stock: bool,
     own_clock: bool,
     database: Option<u16>,
     cluster: bool,
@@ -103,6 +107,14 @@ impl RedisOptions {
         self
     }
 
+    /// Starts the server as it is installed: it has no append-only file, and its first client finds
+    /// it new. Other servers accept jobs, and look as if leasehold had long been using them.
+    #[must_use]
+    pub fn stock(mut self) -> Self {
+        self.is_stock = true;
+        self
+    }
+
     /// Gives the server its own clock. See [`Redis::set_clock`].
     #[must_use]
     pub fn own_clock(mut self) -> Self {
@@ -159,7 +171,11 @@ impl RedisOptions {
         spec.env.extend(clock.iter().flat_map(Clock::env));
         let server = Server::start(spec);
         let (options, paused) = (self, AtomicBool::new(false));
-        Redis { server, options, ports, certificates, clock, home, paused }
+        let redis = Redis { server, options, ports, certificates, clock, home, paused };
+        if !redis.options.is_stock && !redis.options.cluster {
+            redis.establish();
+        }
+        redis
     }
 
     fn spec(&self, program: &Path, directory: &Path, directives: &str) -> Spec {
@@ -206,6 +222,8 @@ impl RedisOptions {
         }
         if self.append_only {
             lines.extend(["appendonly yes".to_owned(), "appendfsync always".to_owned()]);
+        } else if !self.is_stock {
+            lines.extend(["appendonly yes".to_owned(), "appendfsync no".to_owned()]);
         }
         if let Some(password) = &self.password {
             lines.push(format!("requirepass {password}"));
@@ -409,10 +427,13 @@ impl Redis {
         self.server.stop();
     }
 
-    /// Kills the server (`SIGKILL`). Without [`RedisOptions::append_only`], it loses everything
-    /// since its last clean shutdown.
+    /// Kills the server (`SIGKILL`). Without [`RedisOptions::append_only`], it loses everything,
+    /// or, if it is a [stock](RedisOptions::stock) server, everything since its last snapshot.
     pub fn kill(&self) {
         self.server.kill();
+        if !self.options.append_only {
+            let _ = std::fs::remove_dir_all(self.home.path().join("data/appendonlydir"));
+        }
     }
 
     /// Starts the server again on the same port with its old data.
@@ -439,6 +460,55 @@ impl Redis {
         let process = info.lines().find_map(|line| line.strip_prefix("run_id:"));
         let life = format!("{} 0 0", process.expect("an id").trim());
         self.cli(&["SET", "leasehold:{life}", &life]);
+    }
+
+    /// Skips the brief quarantine of a new or flushed server, and the search for older data.
+    pub fn establish(&self) {
+        self.establish_in(LAST_TAGS[2]);
+    }
+
+    /// A server that rejects any of these commands just keeps its quarantine.
+    pub(crate) fn establish_in(&self, tag: &str) {
+        let send = |args: &[&str]| ask(&self.socket(), &self.options, args).unwrap_or_default();
+        let info = send(&["INFO", "server"]);
+        let process =
+            info.lines().find_map(|line| line.strip_prefix("run_id:")).unwrap_or("0").trim();
+        let life = format!("leasehold:{{{tag}}}:life");
+        send(&["SCRIPT", "LOAD", &format!("return 1 -- leasehold life {process}")]);
+        send(&["SET", &life, &format!("{process} 0 1500")]);
+        send(&["SET", &format!("{life}:promotion"), "0"]);
+        send(&["SET", &format!("{life}:upgrade"), "done"]);
+    }
+
+    /// The name of the Redis key that contains leasehold's lock on `key`, if there is one.
+    #[must_use]
+    pub fn lock_key(&self, key: &str) -> Option<String> {
+        let escaped: String = key.chars().flat_map(|character| ['\\', character]).collect();
+        let found = self.cli(&["KEYS", &format!("leasehold:{{*}}:meta:{escaped}")]);
+        (!found.is_empty()).then_some(found)
+    }
+
+    /// The claim that has leasehold's mutex on `key`, even if its lease has expired.
+    #[must_use]
+    pub fn holder(&self, key: &str) -> Option<String> {
+        let lock = self.cli(&["GET", &self.lock_key(key)?]);
+        lock.split(' ').nth(1).filter(|claim| claim.len() == 32).map(str::to_owned)
+    }
+
+    /// Deletes leasehold's lock on `key`, as an administrator would. Returns whether there was one.
+    pub fn delete_lock(&self, key: &str) -> bool {
+        self.lock_key(key).is_some_and(|name| self.cli(&["DEL", &name]) == "1")
+    }
+
+    /// The names of all keys, except for those that leasehold has once per server or slot.
+    #[must_use]
+    pub fn keys(&self) -> Vec<String> {
+        let all = self.cli(&["KEYS", "*"]);
+        let is_shared = |name: &str| {
+            let kind = name.strip_prefix("leasehold:{").and_then(|rest| rest.split_once("}:"));
+            kind.is_some_and(|(_, kind)| kind == "due" || kind.starts_with("life"))
+        };
+        all.lines().filter(|name| !is_shared(name)).map(str::to_owned).collect()
     }
 
     /// Stops the server with `SIGSTOP`: its connections stay open, but it does not respond.

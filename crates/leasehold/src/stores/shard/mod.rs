@@ -111,6 +111,7 @@ impl Shards {
             common.tells_time_left &= own.tells_time_left;
             common.longest_line = common.longest_line.min(own.longest_line);
             common.lapse_delay = common.lapse_delay.max(own.lapse_delay);
+            common.brief_quarantine = common.brief_quarantine.max(own.brief_quarantine);
             common.clock_uncertainty = common.clock_uncertainty.max(own.clock_uncertainty);
         }
         common

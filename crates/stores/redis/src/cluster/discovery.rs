@@ -104,7 +104,7 @@ impl Cluster {
         }
     }
 
-    pub(super) fn refresh_soon(self: &Arc<Self>) {
+    pub(in super::super) fn refresh_soon(self: &Arc<Self>) {
         let Some(guard) = BackgroundTaskGuard::take(&self.refreshing) else { return };
         let cluster = Arc::clone(self);
         tokio::spawn(async move {

@@ -9,7 +9,7 @@ use leasehold_store::pace::Pace;
 use leasehold_store::random;
 
 use super::super::inbox::Inbox;
-use super::super::wire::{Failure, FailureExt as _, Listener, Route, Stake};
+use super::super::wire::{Failure, FailureExt as _, ForgottenHold, Listener, Route, Stake};
 use super::{BackgroundTaskGuard, Cluster, Purpose, RESUBSCRIBE_BACKOFF};
 
 impl Cluster {
@@ -107,6 +107,10 @@ impl Listener for NodeListener {
         self.inbox.pace()
     }
 
+    fn held(&self) -> Vec<ForgottenHold> {
+        self.inbox.held()
+    }
+
     fn message(&self, channel: &[u8], text: &[u8]) {
         self.inbox.message(channel, text);
     }
@@ -129,4 +133,8 @@ impl Listener for NodeListener {
     }
 
     fn reconnected(&self) {}
+
+    fn lost_data(&self) {
+        self.inbox.reconnected();
+    }
 }

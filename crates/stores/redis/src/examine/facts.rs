@@ -1,16 +1,19 @@
 //! Reads a server's `INFO` and configuration, and reports how they affect locks.
 
 use std::collections::HashMap;
-use std::time::Duration;
 
 use leasehold_store::findings::Finding;
 
+use super::super::config::Config;
 use super::super::wire::{Failure, Role, Wire, fact, within};
 
 const REQUIRED_ACL: &str = "ACL SETUSER <user> +info +config|get";
 const WARN_PERCENT: u64 = 80;
 const TWO_HOLDERS_WARNING: &str = "Two clients may then hold the same lock for up to a TTL, and \
                    only their fencing tokens distinguish them.";
+
+const LOSS_WARNING: &str = "Live holders restore their locks, but freezes and detached locks are \
+                            lost, and completed work may run again.";
 
 const DIRECTIVES: [&str; 8] = [
     "appendonly",
@@ -29,10 +32,14 @@ pub struct Facts {
     info: Option<String>,
     pub(super) role: Option<Role>,
     directives: HashMap<&'static str, String>,
+    /// Whether the server belongs to the Redis store. Redlock's keys have TTLs, and it restores
+    /// nothing.
+    restores: bool,
 }
 
 impl Facts {
-    pub(super) async fn read(wire: &Wire, timeout: Duration) -> Result<Self, Failure> {
+    pub(super) async fn read(wire: &Wire, config: &Config) -> Result<Self, Failure> {
+        let timeout = config.timeout;
         let info = within(timeout, wire.info()).await?;
         let mut directives = HashMap::new();
         for name in DIRECTIVES {
@@ -42,7 +49,7 @@ impl Facts {
         }
         let in_info = || Some(Role::named(fact(info.as_ref()?, "role")?));
         let role = within(timeout, async { Ok(wire.role().await) }).await?.or_else(in_info);
-        Ok(Self { info, role, directives })
+        Ok(Self { info, role, directives, restores: !config.is_redlock() })
     }
 
     pub fn fact(&self, name: &str) -> Option<&str> {
@@ -139,7 +146,12 @@ impl Facts {
         found
     }
 
+    const fn consequence(&self) -> &'static str {
+        if self.restores { LOSS_WARNING } else { TWO_HOLDERS_WARNING }
+    }
+
     fn appending(&self) -> Finding {
+        let consequence = self.consequence();
         let always = "CONFIG SET appendfsync always\nCONFIG REWRITE";
         match self.directive("appendfsync") {
             Some("always") if self.directive("no-appendfsync-on-rewrite") == Some("yes") => {
@@ -148,7 +160,7 @@ impl Facts {
                     format!(
                         "While the server rewrites its append-only file, it acknowledges grants \
                          before they are on disk. A machine crash then loses those grants. \
-                         {TWO_HOLDERS_WARNING}"
+                         {consequence}"
                     ),
                 )
                 .change("CONFIG SET no-appendfsync-on-rewrite no\nCONFIG REWRITE")
@@ -158,11 +170,16 @@ impl Facts {
                 "Every grant is written to disk before it is acknowledged, so a restart loses no \
                  grants.",
             ),
+            Some("everysec") if self.restores => Finding::note(
+                "durability",
+                "A server crash loses nothing. A power failure loses the writes of the last second \
+                 or two (appendfsync everysec), and live holders then restore their locks.",
+            ),
             Some("everysec") => Finding::warning(
                 "durability",
                 format!(
                     "A machine crash loses the grants of the last second or two (appendfsync \
-                     everysec). {TWO_HOLDERS_WARNING}"
+                     everysec). {consequence}"
                 ),
             )
             .change(always),
@@ -170,7 +187,7 @@ impl Facts {
                 "durability",
                 format!(
                     "A machine crash loses the grants of up to the last 30 seconds (appendfsync \
-                     {}). {TWO_HOLDERS_WARNING}",
+                     {}). {consequence}",
                     other.escape_debug()
                 ),
             )
@@ -191,10 +208,20 @@ impl Facts {
             Some(_) => "the grants since the last snapshot",
             None => "the grants since the last snapshot, or all grants if there are no snapshots",
         };
+        if self.restores {
+            let says = format!(
+                "A server crash or restart loses {forgotten}. Live holders restore their locks, but \
+                 freezes and detached locks are lost. Jobs, idempotency keys and sequence numbers \
+                 are rejected, unless the server has a replica or the URL has `durability=none`."
+            );
+            return Finding::warning("durability", says)
+                .change("CONFIG SET appendonly yes\nCONFIG REWRITE");
+        }
+        let consequence = self.consequence();
         Finding::warning(
             "durability",
             format!(
-                "A server crash or restart loses {forgotten}. {TWO_HOLDERS_WARNING} Fencing tokens \
+                "A server crash or restart loses {forgotten}. {consequence} Fencing tokens \
                  keep increasing."
             ),
         )
@@ -218,6 +245,21 @@ impl Facts {
                 "eviction",
                 "The server does not evict locks when its memory is full (noeviction).",
             ),
+            _ if self.restores && !policy.starts_with("allkeys") => Finding::fine(
+                "eviction",
+                format!(
+                    "When its memory is full, the server may evict rate limits and histories, but \
+                     not locks, freezes or completed work (maxmemory-policy {shown})."
+                ),
+            ),
+            (_, true) if self.restores => Finding::danger(
+                "eviction",
+                format!(
+                    "When its memory is full, the server may evict any key (maxmemory-policy \
+                     {shown}), so leasehold only uses it for rate limits."
+                ),
+            )
+            .change(noeviction),
             (_, true) => {
                 let evicted = self.number("evicted_keys").filter(|keys| *keys > 0);
                 let already = evicted.map_or(String::new(), |keys| {
@@ -285,11 +327,17 @@ impl Facts {
         } else {
             "A primary that is cut off from its replicas keeps granting locks."
         };
+        let consequence = if self.restores {
+            "Live holders then restore their locks. Completed work and detached locks wait for one \
+             replica."
+        } else {
+            TWO_HOLDERS_WARNING
+        };
         let finding = Finding::warning(
             "replication",
             format!(
                 "The server responds before its {replicas} {} a grant ({}), so a failover loses \
-                 the latest grants. {TWO_HOLDERS_WARNING} {cut_off} No setting makes a failover \
+                 the latest grants. {consequence} {cut_off} No setting makes a failover \
                  safe. For that, use a store that grants locks by majority.",
                 if replicas == 1 { "replica has" } else { "replicas have" },
                 if behind.is_empty() { "lag unknown".to_owned() } else { behind.join(", ") },
@@ -348,7 +396,7 @@ mod tests {
 
     fn facts(info: &str, directives: &[(&'static str, &str)]) -> Facts {
         let directives = directives.iter().map(|(name, value)| (*name, (*value).to_owned()));
-        Facts { info: Some(info.to_owned()), role: None, directives: directives.collect() }
+        Facts { info: Some(info.to_owned()), directives: directives.collect(), ..Facts::default() }
     }
 
     fn severity(facts: &Facts, topic: &str) -> Option<Severity> {

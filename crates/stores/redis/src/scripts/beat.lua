@@ -1,32 +1,20 @@
--- KEYS: K M L W H for each claim.  ARGV: ttl, then for each claim: claim, 'held' or 'waiting'.
+-- KEYS: K M L W H D for each claim.  ARGV: ttl, then for each claim: claim, 'held' or 'waiting'.
 -- Returns a string with 1 for each renewed claim and 0 for each lost one. An array would be larger,
 -- and the driver would parse each element separately.
-spare_memory()
-now = micros()
-local ttl, outcome = ARGV[1], {}
-for i = 1, #KEYS / 5 do
-  K, M, L, W, H = KEYS[5 * i - 4], KEYS[5 * i - 3], KEYS[5 * i - 2], KEYS[5 * i - 1], KEYS[5 * i]
-  last = nil
-  local claim, waiting = ARGV[2 * i], ARGV[2 * i + 1] == 'waiting'
-  local found = value_of(K)
-  if found == claim then
-    redis.call('PEXPIRE', K, ttl)
-    local fence = last_fence(read_meta())
-    if fence then keep_memory(fence, ttl) end
+--
+-- Fast path for mutexes. It starts like spare_memory().
+redis.call('ZREM', KEYS[3], '')
+local time, ttl, outcome, is_done = redis.call('TIME'), ARGV[1], {}, true
+local renewed = time[1] .. string.sub('00000' .. time[2], -6)
+local oldest = renewed - ttl * 1000
+for i = 1, #KEYS / 6 do
+  local claim, lock = ARGV[2 * i], not MIRROR and redis.pcall('GET', KEYS[6 * i - 4])
+  if type(lock) == 'string' and string.sub(lock, 4, 35) == claim and string.sub(lock, 37, 52) + 0 >= oldest
+      and string.sub(lock, 105, 105 + #ttl) == ttl .. ' ' then
+    redis.call('SET', KEYS[6 * i - 4], string.sub(lock, 1, 36) .. renewed .. string.sub(lock, 53))
     outcome[i] = '1'
   else
-    look(found)
-    local entry = standing(claim)
-    if entry and (waiting or entry.fence > 0) then
-      refresh(claim, entry, ttl)
-      outcome[i] = '1'
-    else
-      -- This includes a holder that is queued again because a failover lost its grant. It keeps
-      -- working until it learns of the loss, so its claim stays queued until it leaves.
-      if not entry then drop(claim) end
-      outcome[i] = '0'
-    end
-    settle('')
+    outcome[i], is_done = '0', false
   end
 end
-return table.concat(outcome)
+if is_done then return table.concat(outcome) end

@@ -1,7 +1,9 @@
-meta = present(meta)
-last = last_fence(meta)
-if not last then return unreadable(meta) end
-now = micros()
-local claim, ttl = ARGV[1], ARGV[2]
-local answer, wanted = ask(claim, ttl, ARGV[5] or 'wait', ARGV[4], ARGV[6] or 1, ARGV[7] or 1, meta)
-return answer or take(claim, ttl, wanted)
+if redis.call('EXISTS', KEYS[7]) == 1 then return {'gone'} end
+now = tonumber(fence)
+local failed = look()
+if failed then return failed end
+local claim = ARGV[1]
+local answer, wanted = ask(claim, ARGV[2], ARGV[4] or 'wait', ARGV[3], ARGV[5] or 1, ARGV[6] or 1)
+answer = answer or take(claim, wanted)
+save()
+return answer

@@ -1,16 +1,16 @@
--- KEYS: K M L W H.  ARGV: the maximum number of holders, and of waiters, to return.
--- Returns {now, whether there is a holder outside the queue, pttl of K, M if it describes the
--- current hold or else the type of K, the numbers of omitted holders and omitted waiters, then for
--- each returned claim: claim, ticket, entry}.
+-- KEYS: K M L W H D.  ARGV: the maximum number of holders, and of waiters, to return.
+-- Returns {now, whether there is a holder outside the queue, its remaining lease, the mutex holder
+-- or else the type of K, the numbers of omitted holders and omitted waiters, then for each returned
+-- claim: claim, ticket, entry}.
 now = micros()
-parse(value_of(K))
-local meta = read_meta()
-if is_newer(meta) then return unreadable(meta) end
-local holder = holder_in(meta)
-local answer = {
-  whole(now), value and not limit and 1 or 0, redis.call('PTTL', K), holder and holder == value and meta or type_of(K),
-  0, 0,
-}
+local failed = read()
+if failed then return failed end
+local answer = {whole(now), 0, -2, '', 0, 0}
+if hold then
+  answer = {whole(now), 1, deadline() - ms, describe(), 0, 0}
+elseif stranger and not limit then
+  answer = {whole(now), 1, redis.call('PTTL', K), plain_type(), 0, 0}
+end
 
 -- Appends the first live claims between the queue positions `from` and `to`. Returns how many
 -- claims follow them, live or expired. Those are only counted, because reading thousands of waiters

@@ -1,9 +1,9 @@
--- KEYS: K M L W H.  ARGV: claim.
+-- KEYS: K M L W H D.  ARGV: claim, preceded by '2- ' if the client knows that its lease is valid.
 -- Returns 'released', 'withdrawn' or 'gone', wrapped by settled().
-local there = redis.call('MGET', KEYS[1], KEYS[2])
-local released = there[1] == ARGV[1]
-if released then
-  redis.call('DEL', KEYS[1])
-  -- Fast path for an uncontended mutex.
-  if there[2] and string.sub(there[2], 1, 2) == '1-' then return 'released' end
+--
+-- Fast path for an uncontended mutex.
+if not MIRROR and string.sub(redis.call('GET', KEYS[2]) or '', 1, 35) == ARGV[1] then
+  redis.call('DEL', KEYS[2])
+  redis.call('ZREM', KEYS[6], KEYS[1])
+  return 'released'
 end

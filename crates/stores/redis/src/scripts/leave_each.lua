@@ -1,15 +1,17 @@
 -- The fast path of leave.lua for a batch of independent mutexes.
--- KEYS: all K, then all M.  ARGV: the claims.
+-- KEYS: all K, all M, then all D.  ARGV: the argument of leave.lua for each claim.
 -- Returns a string with 1 for each released claim and 0 for the others.
-local count, there = #ARGV, redis.call('MGET', unpack(KEYS))
-local outcome, released = {}, {}
+local call, KEYS, ARGV = redis.call, KEYS, ARGV
+local count = #ARGV
+local metas, outcome, released = call('MGET', unpack(KEYS, count + 1, 2 * count)), {}, {}
 for i = 1, count do
-  local meta = there[count + i]
-  if there[i] == ARGV[i] and meta and string.sub(meta, 1, 2) == '1-' then
-    outcome[i], released[#released + 1] = '1', KEYS[i]
+  if metas[i] and string.sub(metas[i], 1, 35) == ARGV[i] then
+    outcome[i], released[#released + 1] = '1', KEYS[count + i]
+    call('ZREM', KEYS[2 * count + i], KEYS[i])
+    if MIRROR and redis.pcall('GET', KEYS[i]) == string.sub(ARGV[i], 4) then call('DEL', KEYS[i]) end
   else
     outcome[i] = '0'
   end
 end
-if #released > 0 then redis.call('DEL', unpack(released)) end
+if #released > 0 then call('DEL', unpack(released)) end
 return table.concat(outcome)

@@ -1,59 +1,64 @@
-local ms -- now, in milliseconds
--- `value` is K's value: false if K is free, and true if it is not a string. `limit`, `units` and
--- `held` (the number of holds) are set while there are shared holders.
-local value, limit, units, held
--- How many more claims this call may drop or grant, and whether K must be written.
-local steps, changed
 local blocked -- the remaining lease of the first waiter that does not fit
-
-local function holder_in(meta)
-  if not meta then return nil end
-  local fence, ttl, claim, session = string.match(meta, '^1[-+] %d+ (%d+) %d+ (%d+) (%x+) (%S+)')
-  return claim, tonumber(ttl), fence, session
-end
+local needs_inherit
 
 -- In a cluster, a waiter subscribes in the key's slot, so only one node handles the message. Nodes
 -- before 7.0 lack SPUBLISH, and their waiters poll.
-local function wake(session, message)
+local function wake(tail, message)
+  local session = string.match(tail, '^%S+')
   if string.sub(session, 1, 1) == '{' then
     redis.pcall('SPUBLISH', 'leasehold:wake:' .. session, message)
   else
     redis.call('PUBLISH', 'leasehold:wake:' .. session, message)
   end
-end
-
-local function session_in(tail)
-  return string.match(tail, '^%S+')
-end
-
--- Returns K's value: false if it does not exist, and true if it is not a string.
-local function value_of(K)
-  local value = redis.pcall('GET', K)
-  return type(value) == 'table' or value
+  return session
 end
 
 -- Returns K's type, such as "hash", or '' if the user may not run TYPE.
-local function type_of(K)
+local function plain_type()
   return redis.pcall('TYPE', K).ok or ''
 end
 
-local function entry_of(claim)
-  local expiry, ttl, units, limit, fence, since, tail =
-    string.match(redis.call('HGET', W, claim) or '', '^(%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (.*)$')
-  return expiry and {
-    expiry = tonumber(expiry), ttl = tonumber(ttl), units = tonumber(units), limit = tonumber(limit),
-    fence = tonumber(fence), since = tonumber(since), tail = tail,
-  }
+-- Reads the lock without writing anything. Returns an error if M is unreadable. Otherwise returns
+-- nil, and whether the server's clock was set back since the shared holders were last written.
+local function read()
+  ms, steps, last, units, held = math.floor(now / 1000), 64, 0, 0, 0
+  hold, limit, stranger, mirrored, is_old, inherited, changed, blocked = nil
+  meta = redis.pcall('GET', M)
+  if type(meta) == 'table' then return meta end
+  local text = meta or ''
+  local claim, written, greatest, fence, since, ttl, tail =
+    string.match(text, '^2[-+] (%x+) (%d+) (%d+) (%d+) (%d+) (%d+) (.*)$')
+  if claim then
+    hold = {claim = claim, renewed = tonumber(written), fence = fence, since = since, ttl = ttl, tail = tail}
+  else
+    local of, taken
+    written, greatest, of, taken = string.match(text, '^2%+ %- (%d+) (%d+) (%d+) (%d+)$')
+    if of and of ~= '0' then limit, units, held = tonumber(of), tonumber(taken), redis.call('ZCARD', H) end
+  end
+  written = tonumber(written)
+  if written then
+    last = tonumber(greatest)
+    if written == 0 then read_inherited() end
+  elseif (meta or redis.call('EXISTS', L) == 1) and not read_old() then
+    local is_newer = tonumber(string.match(text, '^(%d%d?%d?)[-+]? ') or 0) > 2
+    return redis.error_reply(is_newer and 'NEWER meta' or 'CORRUPT meta')
+  end
+  if last >= MAX_NUMBER then return redis.error_reply('CORRUPT meta') end
+  needs_inherit = is_old or written == 0
+  if MIRROR and not mirrored then
+    local value = plain_value()
+    mirrored = value == SHARED or value == claim
+    stranger = value and not mirrored
+  end
+  if hold and not inherited then
+    -- A hold must not outlast its ttl after the server's clock was set back.
+    if hold.renewed > now then hold.renewed, changed = now, true end
+    if deadline() < ms then hold, changed = nil, true end
+  end
+  return nil, limit and written and written > now
 end
 
-local function write(claim, entry)
-  redis.call('HSET', W, claim, table.concat({
-    whole(entry.expiry), whole(entry.ttl), whole(entry.units), whole(entry.limit),
-    whole(entry.fence), whole(entry.since), entry.tail,
-  }, ' '))
-end
-
--- Whether a queued claim is live. Shared holds expire with K at the latest.
+-- Whether a queued claim is live.
 local function lives(entry)
   return entry.expiry > ms and (entry.fence == 0 or limit ~= nil)
 end
@@ -64,68 +69,89 @@ local function standing(claim)
   return entry and lives(entry) and redis.call('ZSCORE', L, claim) and entry or nil
 end
 
+local function holds_mutex(claim)
+  return hold and hold.claim == claim
+end
+
+-- Whether a claim has the mutex or a share.
+local function holds(claim)
+  local entry = not hold and standing(claim)
+  return holds_mutex(claim) or entry and entry.fence > 0
+end
+
+-- Records that the key has no holder left.
+local function vacate()
+  hold, limit, units, held, changed = nil, nil, 0, 0, true
+  if inherited then end_inheritance() end
+end
+
 -- Removes a live or expired claim from the queue.
 local function drop(claim, entry)
   entry = entry or entry_of(claim) or {fence = 1, units = 0}
   redis.call('HDEL', W, claim)
-  redis.call('ZREM', L, claim)
+  if redis.call('ZREM', L, claim) == 1 and not hold then changed = true end
   if entry.fence == 0 or redis.call('ZREM', H, claim) == 0 or not limit then return end
   units, held, changed = units - entry.units, held - 1, true
-  if held == 0 then value, limit, units = false, nil, 0 end
+  if held == 0 then vacate() end
 end
 
--- Limits each hold to its ttl after the server's clock was set back.
-local function clamp()
-  spare_memory()
-  for _, claim in ipairs(redis.call('ZRANGE', H, 0, -1)) do
-    local entry = entry_of(claim)
-    if entry and entry.expiry > ms + entry.ttl then
-      entry.expiry = ms + entry.ttl
-      write(claim, entry)
-      redis.call('ZADD', H, int(entry.expiry), claim)
-    end
-  end
-  changed = true
-end
-
--- Parses a value of K without writing anything.
-local function parse(found)
-  ms = math.floor(now / 1000)
-  value, limit, units, held, steps, changed, blocked = found, nil, 0, 0, 64, false, nil
-  local of, taken, seen =
-    string.match(type(value) == 'string' and value or '', '^leasehold:(%d+):(%d+):(%d+)$')
-  if of then limit, units, held = tonumber(of), tonumber(taken), redis.call('ZCARD', H) end
-  return tonumber(seen)
-end
-
--- Parses a value of K, and drops expired shared holds.
-local function look(found)
-  local seen = parse(found)
+-- Reads the lock, and drops expired holds. Returns an error if M is unreadable.
+local function look()
+  local failed, was_set_back = read()
+  if failed then return failed end
+  if needs_inherit then inherit() end
   if not limit then return end
-  if seen > now then clamp() end
+  if was_set_back then
+    spare_memory()
+    for _, claim in ipairs(redis.call('ZRANGE', H, 0, -1)) do
+      local entry = entry_of(claim)
+      if entry and entry.expiry > ms + entry.ttl then
+        entry.expiry = ms + entry.ttl
+        write(claim, entry)
+      end
+    end
+    changed = true
+  end
   for _, claim in ipairs(redis.call('ZRANGEBYSCORE', H, '-inf', int(ms), 'LIMIT', 0, steps)) do
     drop(claim)
     steps = steps - 1
   end
-  if held == 0 then value, limit, units, changed = false, nil, 0, true end
+  if limit and held == 0 then vacate() end
 end
 
--- Writes the shared holders' state to K, which expires with the last of them.
+-- Writes M, or deletes it if nothing is left. Also updates K.
 local function save()
   if not changed then return end
   changed = false
-  if limit then
-    local expiry = tonumber(redis.call('ZREVRANGE', H, 0, 0, 'WITHSCORES')[2])
-    redis.call('SET', K, 'leasehold:' .. whole(limit) .. ':' .. whole(units) .. ':' .. whole(now), 'PXAT', int(expiry))
-    -- The last hold may expire while this script runs. An expiry in the past would delete H
-    -- immediately, and the rest of the script would count holds that it cannot find.
-    redis.call('PEXPIRE', H, int(math.max(expiry - ms, 0) + 100))
-    last = last or last_fence(read_meta())
-    if last then
-      redis.call('PEXPIREAT', M, int(math.max(expiry, math.floor(last / 1000)) + FENCE_MEMORY))
+  local is_queued, is_indexed = limit or redis.call('EXISTS', L) == 1, meta
+  -- Old clients do not read D, so M stays while its last token is ahead of the clock.
+  local is_plain = not is_queued and last <= now
+  if hold then
+    meta = (is_plain and not inherited and '2- ' or '2+ ') .. hold.claim .. ' '
+      .. whole(inherited and 0 or hold.renewed) .. ' ' .. whole(last) .. ' '
+      .. hold.fence .. ' ' .. hold.since .. ' ' .. hold.ttl .. ' ' .. hold.tail
+  elseif is_plain then
+    meta = false
+  else
+    meta = string.format('2+ - %016.0f %016.0f %.0f %.0f', inherited and 0 or now, last, limit or 0, units)
+  end
+  if meta then
+    redis.call('SET', M, meta)
+    if not is_indexed then redis.call('ZADD', D, int(now), K) end
+  elseif is_indexed then
+    redis.call('DEL', M)
+    redis.call('ZREM', D, K)
+  end
+  if inherited then
+    if limit then
+      redis.call('SET', K, string.format('leasehold:%.0f:%.0f:%.0f', limit, units, now), 'XX', 'KEEPTTL')
     end
-  elseif not value then
+  elseif MIRROR and not stranger and (hold or limit) then
+    redis.call('SET', K, hold and hold.claim or SHARED, 'PXAT', int(hold and deadline() or last_expiry()))
+    mirrored = true
+  elseif mirrored then
     redis.call('DEL', K)
+    mirrored = false
   end
 end
 
@@ -138,26 +164,31 @@ end
 -- Whether a claim's units fit alongside the current holds. The smaller limit applies, so a mutex is
 -- exclusive.
 local function fits(entry)
-  return (limit or not value) and units + entry.units <= math.min(limit or entry.limit, entry.limit)
+  return not hold and not stranger and units + entry.units <= math.min(limit or entry.limit, entry.limit)
 end
 
--- Grants a claim that fits. Its lease runs from its last heartbeat rather than from now, so a
--- crashed waiter delays the others by one ttl instead of two.
+-- Grants a claim that fits, and returns its fencing token. The token follows the clock in case D is
+-- lost, and exceeds the slot's last token in case the clock is set back. A restored hold keeps its
+-- `old` token.
+--
+-- The lease runs from the claim's last heartbeat rather than from now, so a crashed waiter delays
+-- the others by one ttl instead of two.
 local function grant(claim, entry, old)
-  -- This must precede the write to M, which records whether any claims are still queued.
-  if entry.limit == 1 and not entry.is_new then drop(claim, entry) end
-  local fence = remember(claim, whole(entry.ttl), entry.tail, old)
+  local fence = old or math.max(now, last + 1, (tonumber(redis.call('ZSCORE', D, '')) or 0) + 1)
+  last, changed = math.max(last, fence), true
+  redis.call('ZADD', D, 'GT', int(last), '')
   if entry.limit == 1 then
-    redis.call('SET', K, claim, 'PXAT', int(entry.expiry))
-    value = claim
-    return fence
+    if not entry.is_new then drop(claim, entry) end
+    hold = {
+      claim = claim, renewed = (entry.expiry - entry.ttl) * 1000, fence = whole(fence), since = whole(now),
+      ttl = int(entry.ttl), tail = entry.tail,
+    }
+    return hold.fence
   end
-  entry.fence, entry.since = tonumber(fence), now
+  entry.fence, entry.since = fence, now
   write(claim, entry)
-  redis.call('ZADD', H, int(entry.expiry), claim)
-  value, limit = true, math.min(limit or entry.limit, entry.limit)
-  units, held, changed = units + entry.units, held + 1, true
-  return fence
+  limit, units, held = math.min(limit or entry.limit, entry.limit), units + entry.units, held + 1
+  return whole(fence)
 end
 
 -- Returns the first live waiter, and drops the expired ones ahead of it.
@@ -173,12 +204,10 @@ local function first_waiting()
 end
 
 -- Grants free units to the claims at the head of the queue, and notifies all of them except `me`.
--- Returns true if this call ran out of steps, in which case another call must continue.
+-- Returns true if this call ran out of steps, in which case another call must continue. The caller
+-- must save().
 local function settle(me)
-  if value and not limit then return false end
-  -- If M is unreadable, grant nothing. enter.lua reports the error.
-  last = last or last_fence(read_meta())
-  while last and GRANTS do
+  while GRANTS and meta and not hold and not stranger do
     local claim, entry = first_waiting()
     if not claim then break end
     if entry.expiry > ms + entry.ttl then
@@ -186,43 +215,40 @@ local function settle(me)
       drop(claim, entry)
     elseif fits(entry) then
       local fence = grant(claim, entry)
-      if claim ~= me then wake(session_in(entry.tail), 'held ' .. claim .. ' ' .. fence) end
+      if claim ~= me then wake(entry.tail, 'held ' .. claim .. ' ' .. fence) end
     else
       blocked = entry.expiry - ms
       break
     end
     steps = steps - 1
-    if value and not limit then break end
   end
-  save()
-  return steps <= 0
+  return steps <= 0 and not hold
 end
 
--- Settles the queue after a script may have made room. Returns `found`, or {found, 'again'} if
--- another call must continue.
+-- Settles the queue after a script may have made room, and saves the lock. Returns `found`, or
+-- {found, 'again'} if another call must continue.
 local function settled(found)
-  return settle('') and {found, 'again'} or found
+  local again = settle('')
+  save()
+  return again and {found, 'again'} or found
 end
 
 -- Appends a claim to the queue.
 local function join(claim)
   local last_ticket = redis.call('ZREVRANGE', L, 0, 0, 'WITHSCORES')[2] or 0
   redis.call('ZADD', L, int(math.max(last_ticket + 1, now)), claim)
+  if not meta or string.sub(meta, 1, 2) == '2-' then changed = true end
 end
 
-local function keep_line(ttl)
-  local keep = int(math.max(4 * ttl, redis.call('PTTL', L)))
-  redis.call('PEXPIRE', L, keep)
-  redis.call('PEXPIRE', W, keep)
+-- Renews the mutex holder's lease.
+local function extend(ttl)
+  hold.renewed, hold.ttl, changed = now, ttl, true
+  if inherited then redis.call('PEXPIRE', K, ttl) end
 end
 
 -- Renews a queued claim's lease.
 local function refresh(claim, entry, ttl)
   entry.expiry, entry.ttl = ms + ttl, tonumber(ttl)
   write(claim, entry)
-  if entry.fence > 0 then
-    redis.call('ZADD', H, int(entry.expiry), claim)
-    changed = true
-  end
-  keep_line(ttl)
+  if entry.fence > 0 then changed = true end
 end

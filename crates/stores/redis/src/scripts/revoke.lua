@@ -1,20 +1,21 @@
--- KEYS: K M L W H.  ARGV: claim, then 'any', or 'waiter' to spare a holder.
+-- KEYS: K M L W H D, and the claim's tombstone.
+-- ARGV: claim, then 'any', or 'waiter' to spare a holder.
 -- Returns the claim's session, or '' if it was not found, wrapped by settled().
--- Only deletes K if M confirms that it is a lock, because other data may look like a claim.
 local claim = ARGV[1]
+spare_memory()
 now = micros()
-look(value_of(K))
-local holder, _, _, session = holder_in(read_meta())
-local there = value == claim and holder == claim
-local entry = not there and standing(claim) or nil
-if ARGV[2] == 'waiter' and not (entry and entry.fence == 0) then return settled('') end
-if there then
-  redis.call('DEL', K)
-  value = false
+local failed = look()
+if failed then return failed end
+if ARGV[2] == 'waiter' and holds(claim) then return settled('') end
+local found = holds_mutex(claim) and hold
+if found then
+  vacate()
 else
-  drop(claim, entry)
-  there = entry ~= nil
-  session = entry and session_in(entry.tail)
+  found = standing(claim)
+  drop(claim, found)
 end
-if there then wake(session, 'lost ' .. claim) end
-return settled(there and session or '')
+-- The holder may not hear of this in time, and must not restore its hold after a restart.
+if found and found.fence ~= 0 and not is_freeze(found.tail) then
+  redis.call('SET', KEYS[7], '', 'PX', int(found.ttl))
+end
+return settled(found and wake(found.tail, 'lost ' .. claim) or '')

@@ -89,7 +89,7 @@ pub(in super::super) fn entered(value: Value, quarantine: Duration) -> Result<En
         return Ok(Entered::Behind(Behind { rank, foreign: false, lapse, holder }));
     }
     let holder =
-        keys::holder(&memory, now, lapse).or_else(|| keys::in_line(&first, None, &entry, now));
+        keys::grant(&memory, now, lapse).or_else(|| keys::in_line(&first, None, &entry, now));
     let foreign = holder.is_none();
     let holder = holder.unwrap_or_else(|| stranger(lapse, &memory));
     Ok(Entered::Behind(Behind { rank, foreign, lapse, holder }))
@@ -103,11 +103,11 @@ pub(in super::super) fn sealed(value: Value) -> Result<bool, Failure> {
     Ok(found == b"sealed")
 }
 
-/// Parses a `PTTL` response. A key without a TTL gets the maximum duration.
-pub(in super::super) fn time_left(value: Value) -> Result<Duration, Failure> {
+/// Parses a response like that of `PTTL`. A record without a deadline gets the maximum duration.
+pub(in super::super) fn time_left(value: Value) -> Result<Option<Duration>, Failure> {
     Ok(match decode::<i64>(value)? {
-        -1 => Duration::MAX,
-        millis => Duration::from_millis(millis.try_into().unwrap_or(0)),
+        -1 => Some(Duration::MAX),
+        millis => millis.try_into().ok().map(Duration::from_millis),
     })
 }
 
@@ -263,7 +263,7 @@ pub(in super::super) fn inspected(value: Value) -> Result<LineHead, Failure> {
     let (more_holders, more_waiters) = (count(fields.number()?), count(fields.number()?));
     let mut line = Line::default();
     if held {
-        let holder = keys::holder(&memory, now, lapse);
+        let holder = keys::grant(&memory, now, lapse);
         line.holders.push(holder.unwrap_or_else(|| stranger(lapse, &memory)));
     }
     while !fields.is_empty() {

@@ -207,7 +207,7 @@ impl SearchOwner for Connection {
 mod tests {
     use leasehold_testbed::{Memory, Redis};
 
-    use super::super::live::Route;
+    use super::super::route::{Confirm, Route};
     use super::super::scripts;
     use super::*;
     use crate::inbox::Inbox;
@@ -221,11 +221,11 @@ mod tests {
         let config = Config::parse(&url).unwrap();
         let connection = Connection::new(config, Arc::new(Inbox::default()));
         let live = connection.request(async |live| Ok(live)).await.unwrap();
-        let route = Route { live, asking: false };
+        let route = Route::to(live);
         server.restart(Memory::Lost);
         let (keys, nothing): (_, [&str; 0]) = (["k".to_owned()], []);
         let read = (&*scripts::READ, &keys[..], &nothing[..]);
-        let response = route.run_replicated(read, Ok, |_| false).await;
+        let response = route.run_confirmed(Confirm::Nothing, read, Ok, |_| false).await;
         assert!(response.unwrap_err().is_end_of_connection());
     }
 }

@@ -302,8 +302,8 @@ pub(super) fn permissions(config: &Config) -> String {
         (!config.is_redlock(), SERVER_ACL),
         (config.is_redlock(), REDLOCK_ACL),
         (matches!(config.place, Location::Node(_)), CLUSTER_NODE_ACL),
-        (config.replicas > 0, "+wait"),
-        (config.quarantine.is_some(), "+info"),
+        (!config.is_redlock(), "+info +wait"),
+        (config.is_redlock() && config.quarantine.is_some(), "+info"),
     ];
     let rules: Vec<_> = rules.iter().filter(|(needed, _)| *needed).map(|(_, rule)| *rule).collect();
     format!(

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use leasehold_core::quorum::majority;
-use leasehold_store::error::ErrorKind;
+use leasehold_store::error::{Effect, ErrorKind};
 use leasehold_store::failure;
 use leasehold_store::url::Member;
 
@@ -33,6 +33,8 @@ pub enum Redirect {
     Moved(Member),
     /// Another node is importing the slot, and may already have the key.
     Ask(Member),
+    /// The node serves no slots, so the topology must be refreshed.
+    Elsewhere,
     /// Retry later.
     Later,
 }
@@ -114,6 +116,11 @@ where
         let detail = "the server behind the connection was replaced, or has lost its data";
         let sign = Sign { new_life: true, end_of_connection: true, ..Sign::default() };
         Self::new(ErrorKind::Unavailable, detail).with(sign)
+    }
+
+    /// Marks the failure of a preparatory step, after which the caller's request was not sent.
+    fn without_effect(self) -> Self {
+        Self { effect: Effect::None, ..self }
     }
 
     fn is_new_life(&self) -> bool {

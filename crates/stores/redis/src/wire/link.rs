@@ -10,24 +10,24 @@ use ::redis::{
     RedisError, Value, cmd,
 };
 use futures::future::{BoxFuture, FutureExt as _, OptionFuture, join_all};
-use leasehold_core::Key;
 use leasehold_store::credentials::Account;
 use leasehold_store::dial::Ends;
 use leasehold_store::error::ErrorKind;
 use leasehold_store::reach::Port;
 use leasehold_store::url::Member;
+use parking_lot::Mutex;
 use secrecy::ExposeSecret;
 use tokio::task::AbortHandle;
 
 use super::dial;
 use super::errors::{self, MIN_VERSION, classify_error, classify_handshake_error};
-use super::eviction;
 use super::failure::{Failure, FailureExt as _};
 use super::hangup;
+use super::life::{self, LAST_SLOT, Life};
 use super::liveness::{ActivityMonitor, MonitoredStream, Stake};
-use super::quarantine::{self, KnownLife};
 use super::role::{Role, RoleCheck};
-use super::scripts::Form;
+use super::settings::Settings;
+use super::sweep::Backlog;
 use super::value::{decode, field};
 use crate::config::{Address, Config, Location};
 
@@ -49,6 +49,15 @@ pub(crate) enum PushMessage<'a> {
     Unsubscribed(&'a [u8]),
 }
 
+/// What a connection is opened for.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Use<'a> {
+    /// A handle's requests and its subscriptions to `channels`.
+    Shared { channels: &'a [String], has_holds: bool },
+    /// Queries to a sentinel, or requests that wait for replicas.
+    Auxiliary,
+}
+
 /// An established connection. Dropping it closes the connection.
 #[derive(Debug)]
 pub struct Wire {
@@ -59,9 +68,16 @@ pub struct Wire {
     sharded: bool,
     /// Whether the server has run a script since the handshake.
     pub(super) served: AtomicBool,
-    /// The server's life, a period without data loss (`quarantine.rs`). `None` without the
-    /// `quarantine` option.
-    pub(super) life: Option<KnownLife>,
+    /// The server's life, a period without data loss (`life.rs`). `None` until it is known, and for
+    /// Redlock without the `quarantine` option.
+    pub(super) life: Mutex<Option<Arc<Life>>>,
+    pub(super) settings: Mutex<Option<Arc<Settings>>>,
+    pub(super) reading_settings: tokio::sync::Mutex<()>,
+    /// Taken by the connection's sweeper.
+    pub(super) backlog: Mutex<Option<Backlog>>,
+    /// The `share_keys` option.
+    pub(super) mirrors: bool,
+    pub(super) ends: Option<Ends>,
     /// Checks that the server is a primary. `None` in a cluster, whose replicas redirect every
     /// script.
     role: Option<RoleCheck>,
@@ -71,14 +87,14 @@ pub struct Wire {
 }
 
 impl Wire {
-    /// Connects, performs the handshake and subscribes to `channels`. This takes two round trips,
+    /// Connects, performs the handshake and prepares for `purpose`. This takes two round trips,
     /// or three if the scripts are not loaded yet.
     ///
     /// `on_push` is called for each push message. `ended` is called once if the connection closes
     /// without being dropped.
     pub(crate) async fn connect(
         config: &Config,
-        channels: &[String],
+        purpose: Use<'_>,
         on_push: impl Fn(PushMessage<'_>) + Send + Sync + 'static,
         ended: impl FnOnce() + Send + 'static,
     ) -> Result<Self, Failure> {
@@ -113,7 +129,7 @@ impl Wire {
         let sharded = matches!(config.place, Location::Node(_));
         let driver = driver.abort_handle();
         let (served, role) = (AtomicBool::new(false), (!sharded).then(|| RoleCheck::new(&hello)));
-        let mut wire = Self {
+        let wire = Self {
             connection,
             driver,
             monitor,
@@ -122,67 +138,61 @@ impl Wire {
             role,
             permissions,
             account,
-            life: None,
+            life: Mutex::default(),
+            settings: Mutex::default(),
+            reading_settings: tokio::sync::Mutex::default(),
+            backlog: Mutex::default(),
+            mirrors: config.shares_keys,
+            ends,
         };
-        if let Err(failure) = wire.set_up(config, channels, ends).await {
+        if let Err(failure) = wire.set_up(config, purpose).await {
             return Err(config.login.after_denial(&wire.account, failure).await);
         }
         Ok(wire)
     }
 
-    async fn set_up(
-        &mut self,
-        config: &Config,
-        channels: &[String],
-        ends: Option<Ends>,
-    ) -> Result<(), Failure> {
-        let loading = async {
-            // Sentinels run no scripts, and Redlock has its own.
-            if !matches!(config.place, Location::Sentinel(_)) && !config.is_redlock() {
-                let form = if config.quarantine.is_some() { Form::Guarded } else { Form::Plain };
-                self.load_scripts(form).await;
+    async fn set_up(&self, config: &Config, purpose: Use<'_>) -> Result<(), Failure> {
+        let Use::Shared { channels, has_holds } = purpose else { return Ok(()) };
+        let preparing = async {
+            if config.is_redlock() {
+                self.warn_of_eviction(config).await;
+                return;
             }
-        };
-        let is_local = async {
-            let is_fixed = matches!(config.place, Location::At(_));
-            let ends = ends.filter(|(_, other)| is_fixed && other.ip().is_loopback())?;
-            let client = self.send_optional(cmd("CLIENT").arg("INFO").take()).await.ok()??;
-            Some(quarantine::is_local(&decode::<String>(client).ok()?, ends))
+            let finding_backlog = async {
+                if !self.sharded {
+                    let backlog = self.find_backlog(&life::key_of(config, LAST_SLOT)).await;
+                    *self.backlog.lock() = Some(backlog);
+                }
+            };
+            // A request that needs the settings reads them again if this fails.
+            let settings = self.settings(Duration::ZERO);
+            let _ = futures::join!(
+                self.load_scripts(life::usual_guard(config)),
+                settings,
+                finding_backlog
+            );
         };
         let meeting = async {
-            let quarantine_length = config.quarantine?;
-            Some(self.read_life(quarantine_length, is_local.await == Some(true)).await)
+            // A cluster node's life is read on first use, because most connections only serve to
+            // discover the topology.
+            if self.sharded || (config.is_redlock() && config.quarantine.is_none()) {
+                return Ok(None);
+            }
+            match self.meet(config, LAST_SLOT, has_holds).await {
+                // Reads and rate limits work without a life, and other requests try again.
+                Err(_) if config.quarantine.is_none() => Ok(None),
+                life => life.map(|life| Some(Arc::new(life))),
+            }
         };
         let subscribing = join_all(channels.iter().map(|channel| self.subscribe(channel)));
-        let ((), subscribed, life, _) =
-            futures::join!(loading, subscribing, meeting, self.warn_of_eviction(config));
+        let ((), subscribed, life) = futures::join!(preparing, subscribing, meeting);
         subscribed.into_iter().collect::<Result<(), _>>()?;
-        self.life = life.transpose()?;
+        *self.life.lock() = life?;
         Ok(())
     }
 
-    /// Warns once per store if the server may evict locks. A failure only skips the warning.
-    async fn warn_of_eviction(&self, config: &Config) -> Option<()> {
-        if matches!(config.place, Location::Sentinel(_))
-            || config.warned_of_eviction.load(Ordering::Relaxed)
-        {
-            return None;
-        }
-        let info =
-            match self.send_optional(cmd("EVAL").arg(eviction::SCRIPT).arg(0).take()).await.ok()? {
-                Some(info) => info,
-                // Some managed services allow `INFO`, but not in a script.
-                None => self.send_optional(cmd("INFO").arg("memory").take()).await.ok()??,
-            };
-        let info: String = decode(info).ok()?;
-        let policy = eviction::unsafe_policy(&info)?.escape_debug();
-        (!config.warned_of_eviction.swap(true, Ordering::Relaxed)).then(|| {
-            tracing::warn!(
-                store = %config,
-                "Redis evicts keys when its memory is full (maxmemory-policy {policy}), and evicting \
-                 a lock lets two clients hold it. Set maxmemory-policy to noeviction"
-            );
-        })
+    pub(super) const fn is_cluster_node(&self) -> bool {
+        self.sharded
     }
 
     pub(crate) fn has_served(&self) -> bool {
@@ -197,10 +207,12 @@ impl Wire {
         self.monitor.pending_for()
     }
 
-    /// Resolves when the server stops responding. `stake` determines how quickly that is detected.
+    /// Resolves when the server stops responding. `stake` determines how quickly that is detected,
+    /// allowing for the connection's `latency`.
     pub(crate) fn until_unresponsive(
         &self,
         timeout: Duration,
+        latency: Duration,
         stake: impl Fn() -> Stake + Send + 'static,
     ) -> impl Future<Output = ()> + Send + 'static {
         let (monitor, connection) = (Arc::clone(&self.monitor), self.connection.clone());
@@ -210,7 +222,7 @@ impl Wire {
             let mut connection = connection.clone();
             async move { connection.send_packed_command(&cmd("TIME")).await.is_ok() }
         };
-        async move { monitor.until_unresponsive(timeout, stake, probe).await }
+        async move { monitor.until_unresponsive(timeout, latency, stake, probe).await }
     }
 
     pub(crate) async fn subscribe(&self, channel: &str) -> Result<(), Failure> {
@@ -256,20 +268,6 @@ impl Wire {
     pub async fn scan(&self, cursor: u64, pattern: &str) -> Result<(u64, Vec<Vec<u8>>), Failure> {
         let scan = cmd("SCAN").arg(cursor).arg("MATCH").arg(pattern).arg("COUNT").arg(1000).take();
         decode(self.send_to_primary(scan).await?.map_err(|error| self.classify_error(&error))?)
-    }
-
-    /// Returns whether each key exists. Assumes that it does if the server rejects the command.
-    pub(crate) async fn exist(&self, keys: &[Key]) -> Result<Vec<bool>, Failure> {
-        if keys.is_empty() {
-            return Ok(Vec::new());
-        }
-        let mut all = ::redis::pipe();
-        for key in keys {
-            all.cmd("EXISTS").arg(key.as_str());
-        }
-        let responses = self.connection.clone().send_packed_commands(&all, 0, keys.len()).await;
-        let responses = responses.map_err(|error| self.classify_error(&error))?;
-        Ok(responses.iter().map(|response| *response != Value::Int(0)).collect())
     }
 
     pub(crate) async fn query_primary(&self, name: &str) -> Result<ReportedPrimary, Failure> {
@@ -343,7 +341,7 @@ impl Wire {
 
     /// Returns `None` if the command is rejected, because an ACL or a provider may have disabled
     /// it.
-    async fn send_optional(&self, command: Cmd) -> Result<Option<Value>, Failure> {
+    pub(super) async fn send_optional(&self, command: Cmd) -> Result<Option<Value>, Failure> {
         match self.driver_send(command).await {
             Ok(response) => Ok(Some(response)),
             Err(error) if error.code().is_some() => Ok(None),

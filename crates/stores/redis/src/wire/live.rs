@@ -1,26 +1,28 @@
-//! An established connection (`Live`), the receiver of its pub/sub messages (`Listener`), and the
-//! API that runs one request's scripts on it (`Route`).
+//! An established connection (`Live`), and the receiver of its pub/sub messages (`Listener`).
 
 use std::collections::HashSet;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::time::Duration;
 
-use ::redis::{ToRedisArgs, Value};
-use leasehold_store::error::ErrorKind;
+use futures::future::BoxFuture;
+use leasehold_core::slot::{SLOTS, slot};
+use leasehold_store::metrics;
 use leasehold_store::pace::Pace;
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::super::config::Config;
-use super::failure::{Failure, FailureExt as _};
-use super::link::Wire;
+use super::super::config::{Address, Config};
+use super::failure::{Failure, FailureExt as _, Redirect, within};
+use super::life::{LAST_SLOT, Life};
+use super::link::{Use, Wire};
 use super::liveness::Stake;
 use super::pool::{ConnectionPool, PooledConnection};
-use super::reclaim::ForgottenHold;
-use super::scripts::Script;
+use super::reclaim::{ForgottenHold, restore_holds};
+use super::sweep;
+use super::topology::Topology;
 
 /// Receives a connection's pub/sub messages and lifecycle events.
 pub trait Listener: fmt::Debug + Send + Sync + 'static {
@@ -50,6 +52,12 @@ pub trait Listener: fmt::Debug + Send + Sync + 'static {
 
     /// Called after reconnecting. Messages published while disconnected are lost.
     fn reconnected(&self);
+
+    /// Called if the server may have lost waiters and notifications while the connection stayed
+    /// open.
+    fn lost_data(&self) {
+        self.reconnected();
+    }
 }
 
 /// A connection that is not known to have failed.
@@ -68,6 +76,14 @@ pub struct Live {
     /// Cancelled once a replacement connection is working.
     pub(super) replaced: CancellationToken,
     pub(super) _watches: Vec<AbortOnDropHandle<()>>,
+    pub(super) inbox: Arc<dyn Listener>,
+    /// Held while a new life is read and the holds are restored.
+    pub(super) meeting: tokio::sync::Mutex<()>,
+    /// The slots that a cluster node served when it was last asked, in ascending order.
+    pub(super) slots: Mutex<Vec<u16>>,
+    pub(super) sweeper: Mutex<Option<AbortOnDropHandle<()>>>,
+    /// Notified when the server is out of memory.
+    pub(super) is_full: Arc<Notify>,
 }
 
 impl Live {
@@ -89,81 +105,99 @@ impl Live {
         if may_be { self.wire.unsubscribe(channel).await } else { Ok(()) }
     }
 
-    async fn borrow_connection(&self) -> Result<PooledConnection<'_>, Failure> {
-        let connect = Box::pin(Wire::connect(&self.config, &[], |_| {}, || {}));
+    pub(super) async fn borrow_connection(&self) -> Result<PooledConnection<'_>, Failure> {
+        let connect = Box::pin(Wire::connect(&self.config, Use::Auxiliary, |_| {}, || {}));
         self.pool.take(self.config.timeout / 4, connect).await
     }
-}
 
-/// The connection that one request was routed to.
-#[derive(Debug)]
-pub(in super::super) struct Route {
-    pub(in super::super) live: Arc<Live>,
-    /// The node is still importing the slot, so the request must be preceded by `ASKING`.
-    pub(in super::super) asking: bool,
-}
-
-impl Route {
-    pub(in super::super) fn quarantine(&self) -> Duration {
-        self.live.wire.quarantine().map_or(Duration::ZERO, |quarantine| quarantine.left())
+    /// Returns the server's life, once this client's holds have been restored in it.
+    pub(super) async fn life(self: &Arc<Self>) -> Result<Arc<Life>, Failure> {
+        if let Some(life) = self.wire.life() {
+            return Ok(life);
+        }
+        // Restoring many holds takes longer than a caller waits.
+        let meeting = tokio::spawn(Arc::clone(self).meet());
+        meeting.await.unwrap_or_else(|_| Err(Failure::new_life())).map_err(Failure::without_effect)
     }
 
-    pub(in super::super) async fn run(
-        &self,
-        script: &Script,
-        keys: &[impl ToRedisArgs],
-        arguments: &[impl ToRedisArgs],
-    ) -> Result<Value, Failure> {
-        self.run_on(&self.live.wire, script, keys, arguments).await
+    /// Makes the next request read the server's new life, unless another has done so already.
+    pub(super) fn end(&self, life: &Arc<Life>) {
+        self.wire.life.lock().take_if(|known| Arc::ptr_eq(known, life));
     }
 
-    async fn run_on(
-        &self,
-        wire: &Wire,
-        script: &Script,
-        keys: &[impl ToRedisArgs],
-        arguments: &[impl ToRedisArgs],
-    ) -> Result<Value, Failure> {
-        if self.asking {
-            wire.run_with_asking(script, keys, arguments).await
-        } else {
-            wire.run(script, keys, arguments).await
-        }
+    fn meet(self: Arc<Self>) -> BoxFuture<'static, Result<Arc<Life>, Failure>> {
+        Box::pin(async move {
+            let _turn = self.meeting.lock().await;
+            if let Some(life) = self.wire.life() {
+                return Ok(life);
+            }
+            let had_life = self.sweeper.lock().is_some();
+            let life = Arc::new(within(self.config.timeout, self.read_life()).await?);
+            let is_new = had_life || life.quarantine().is_some();
+            self.begin(Arc::clone(&life)).await?;
+            if is_new {
+                self.inbox.lost_data();
+            }
+            Ok(life)
+        })
     }
 
-    /// Runs a script and parses its response with `read`. If `wrote` reports a write that must be
-    /// durable, waits for the configured number of replicas to acknowledge it.
-    pub(in super::super) async fn run_replicated<T>(
-        &self,
-        (script, keys, arguments): (&Script, &[impl ToRedisArgs], &[impl ToRedisArgs]),
-        read: impl FnOnce(Value) -> Result<T, Failure>,
-        wrote: impl FnOnce(&T) -> bool,
-    ) -> Result<T, Failure> {
-        let Config { replicas: wanted, timeout, .. } = self.live.config;
-        if wanted == 0 {
-            return read(self.run(script, keys, arguments).await?);
+    async fn read_life(&self) -> Result<Life, Failure> {
+        let has_holds = self.inbox.stake().restores;
+        if !self.wire.is_cluster_node() {
+            return self.wire.meet(&self.config, LAST_SLOT, has_holds).await;
         }
-        // Boxed to keep the futures of requests without replicas small.
-        let pooled = Box::pin(self.live.borrow_connection()).await?;
-        if !pooled.wire.continues(&self.live.wire) {
-            // A different server now has this address, and our holds are not restored there yet.
-            return Err(Failure::end_of_connection());
+        self.find_slots().await?;
+        // Resharding moves a node's first slots, so its last one rarely changes. While that one
+        // migrates, the one before it is used.
+        for slot in self.slots().into_iter().rev().take(2) {
+            match self.wire.meet(&self.config, slot, has_holds).await {
+                Err(failure) if failure.redirect().is_some() => {}
+                met => return met,
+            }
         }
-        let response = read(self.run_on(&pooled.wire, script, keys, arguments).await?)?;
-        pooled.served();
-        let had = if wrote(&response) {
-            pooled.wire.replicated(wanted, timeout / 2).await?
-        } else {
-            wanted
-        };
-        pooled.return_to_pool();
-        if had >= wanted {
-            return Ok(response);
+        let detail = "the cluster node serves no slots under this address";
+        Err(Failure::redirected(Redirect::Elsewhere, detail))
+    }
+
+    /// Restores the holds if the life is new, and then lets requests use it.
+    pub(super) async fn begin(self: &Arc<Self>, life: Arc<Life>) -> Result<(), Failure> {
+        if let Some(quarantine) = life.quarantine() {
+            metrics::quarantined(quarantine.left());
+            let (mut holds, slots) = (self.inbox.held(), self.slots());
+            holds.retain(|hold| slots.binary_search(&slot(hold.claim.key.as_str())).is_ok());
+            // A client may have 100,000 holds, so the timeout applies per step.
+            restore_holds(&self.wire, &life, holds, self.config.timeout).await?;
         }
-        let detail = format!(
-            "only {had} of the {wanted} replicas required by `replicas=` acknowledged it. Check \
-             the replicas, or require fewer"
-        );
-        Err(Failure::new(ErrorKind::Unavailable, detail).outcome_unknown())
+        *self.wire.life.lock() = Some(life);
+        if !self.config.is_redlock() {
+            self.sweeper.lock().get_or_insert_with(|| {
+                let (backlog, is_full) =
+                    (self.wire.backlog.lock().take(), Arc::clone(&self.is_full));
+                AbortOnDropHandle::new(tokio::spawn(sweep::run(
+                    Arc::downgrade(self),
+                    backlog,
+                    is_full,
+                )))
+            });
+        }
+        Ok(())
+    }
+
+    /// Asks a cluster node which slots it serves.
+    pub(super) async fn find_slots(&self) -> Result<(), Failure> {
+        if let (true, Some(Address::Tcp(node))) =
+            (self.wire.is_cluster_node(), self.config.address())
+        {
+            let (info, slots) = self.wire.cluster().await?;
+            let topology = Topology::read(&info, slots).ok_or_else(Failure::strange_answer)?;
+            *self.slots.lock() = topology.with_default_host(&node.host).slots_of(node);
+        }
+        Ok(())
+    }
+
+    /// The slots of the keys on this server, in ascending order.
+    pub(super) fn slots(&self) -> Vec<u16> {
+        if self.wire.is_cluster_node() { self.slots.lock().clone() } else { (0..SLOTS).collect() }
     }
 }

@@ -24,6 +24,9 @@ const RESPONSE_TTL_DIVISOR: u32 = 6;
 const IDLE_TTL_DIVISOR: u32 = 8;
 /// Shorter silences are ignored, because a busy machine can cause them.
 pub(in super::super) const MIN_SILENCE: Duration = Duration::from_millis(200);
+/// Together with the interval between a holder's probes, this leaves time to reconnect within a
+/// brief quarantine.
+const MAX_SILENCE_WITH_HOLDS: Duration = Duration::from_millis(750);
 /// Time to read any bytes that arrived while this process was paused.
 const RECHECK_DELAY: Duration = Duration::from_millis(10);
 
@@ -34,12 +37,20 @@ pub struct Stake {
     pub ttl: Option<Duration>,
     /// Whether any claim is held or waiting, and therefore needs notifications.
     pub listens: bool,
+    /// Whether there are holds to restore within a brief quarantine, if the server was replaced.
+    pub restores: bool,
 }
 
 impl Stake {
     /// How long a response may take before the connection is considered dead.
     pub(in super::super) fn response_timeout(&self, timeout: Duration) -> Duration {
         self.ttl.map_or(timeout, |ttl| (ttl / RESPONSE_TTL_DIVISOR).max(MIN_SILENCE).min(timeout))
+    }
+
+    /// How long a connection or an attempt to connect may be silent before another is opened.
+    pub(super) fn max_silence(&self, timeout: Duration, latency: Duration) -> Duration {
+        let usual = self.response_timeout(timeout);
+        if self.restores { usual.min(MAX_SILENCE_WITH_HOLDS + latency) } else { usual }
     }
 
     /// How often to ask the sentinels for the primary, in case a failover announcement is lost.
@@ -84,17 +95,19 @@ impl ActivityMonitor {
     pub(super) async fn until_unresponsive<F: Future<Output = bool>>(
         &self,
         timeout: Duration,
+        latency: Duration,
         stake: impl Fn() -> Stake,
         probe: impl Fn() -> F,
     ) {
         loop {
             let stake = stake();
-            let response_timeout = stake.response_timeout(timeout);
+            let response_timeout = stake.max_silence(timeout, latency);
             let last = *self.last.lock();
             let now = clock::now();
             if let Some(pending_since) = last.pending_since {
                 let left = response_timeout.saturating_sub(now.since(pending_since));
-                tokio::time::sleep(left.max(RECHECK_DELAY)).await;
+                // Look again early, because a grant may raise the stake.
+                tokio::time::sleep(left.clamp(RECHECK_DELAY, MIN_SILENCE)).await;
                 if left.is_zero() && self.last.lock().pending_since == Some(pending_since) {
                     return;
                 }
@@ -203,8 +216,13 @@ mod tests {
             runtime.unwrap().block_on(async {
                 let monitor = ActivityMonitor::new();
                 monitor.last.lock().received = Moment::ORIGIN;
-                let stake = || Stake { ttl: Some(Duration::from_secs(1)), listens: true };
-                monitor.until_unresponsive(Duration::from_secs(1), stake, async || false).await;
+                let stake =
+                    || Stake { ttl: Some(Duration::from_secs(1)), listens: true, restores: false };
+                monitor
+                    .until_unresponsive(Duration::from_secs(1), Duration::ZERO, stake, async || {
+                        false
+                    })
+                    .await;
             });
             done.send(()).unwrap();
         });

@@ -1,7 +1,6 @@
 //! Restores this client's holds on a server that lost them. This happens during the server's
-//! quarantine, in which it grants no new locks (`quarantine.rs`).
+//! quarantine, in which it grants no new locks (`life.rs`).
 
-use std::iter;
 use std::time::Duration;
 
 use futures::future::try_join_all;
@@ -9,9 +8,9 @@ use leasehold_core::{Claim, Fence};
 
 use super::super::keys;
 use super::super::session::SessionTerms;
-use super::failure::{Failure, within};
+use super::failure::{Failure, FailureExt as _, within};
+use super::life::Life;
 use super::link::Wire;
-use super::quarantine::Quarantine;
 use super::scripts;
 
 /// All clients restore their holds at once after a crash, and the server must still respond within
@@ -26,65 +25,51 @@ pub struct ForgottenHold {
     pub(in super::super) fence: Fence,
 }
 
-/// Restores the holds in chunks, each of which may take `limit`.
+/// Restores the holds in chunks, each of which may take `limit`. A client with more holds than it
+/// can restore in a brief quarantine extends it.
 ///
 /// Earlier responses for the holds may still be in flight, but holders only act until their
-/// deadlines, which precede the end of the quarantine.
+/// deadlines.
 pub(super) async fn restore_holds(
     wire: &Wire,
-    quarantine: Quarantine,
+    life: &Life,
     holds: Vec<ForgottenHold>,
     limit: Duration,
 ) -> Result<(), Failure> {
     // The first request also loads the script.
-    let (first, others) = holds.split_at(holds.len().min(1));
-    for some in iter::once(first).chain(others.chunks(MAX_CONCURRENT_RESTORES)) {
-        let back = try_join_all(some.iter().map(|hold| reclaim(wire, quarantine, hold)));
-        within(limit, back).await?;
+    let (mut rest, mut size) = (&holds[..], 1);
+    while let Some(quarantine) = life.quarantine().filter(|_| !rest.is_empty()) {
+        let (some, later) = rest.split_at(size.min(rest.len()));
+        if !later.is_empty() && quarantine.left() < life.length * 2 / 3 {
+            within(limit, wire.extend_quarantine(life)).await?;
+        }
+        let restoring = try_join_all(some.iter().map(|hold| reclaim(wire, life, hold)));
+        within(limit, restoring).await?;
+        (rest, size) = (later, MAX_CONCURRENT_RESTORES);
     }
     Ok(())
 }
 
-async fn reclaim(wire: &Wire, quarantine: Quarantine, hold: &ForgottenHold) -> Result<(), Failure> {
+async fn reclaim(wire: &Wire, life: &Life, hold: &ForgottenHold) -> Result<(), Failure> {
     let ForgottenHold { terms, claim, fence } = hold;
+    let channel = if wire.is_cluster_node() {
+        keys::in_slot_of(&claim.key, terms.channel())
+    } else {
+        terms.channel().to_owned()
+    };
     let arguments = [
         claim.id.to_hex(),
         terms.millis(),
         fence.get().to_string(),
-        quarantine.server_end_ms.to_string(),
-        keys::tail(terms.channel(), terms.owner(), &claim.note),
+        life.seen().quarantine.server_end_ms.to_string(),
+        keys::tail(&channel, terms.owner(), &claim.note),
         claim.units().to_string(),
         claim.limit().to_string(),
     ];
-    // If another claim now holds the lock, the next renewal reports the loss.
-    wire.run(&scripts::RECLAIM, &keys::names(&claim.key), &arguments).await.map(drop)
-}
-
-#[cfg(test)]
-mod tests {
-    use leasehold_core::{ClaimId, Key, Note, Terms};
-
-    use super::*;
-    use crate::config::Config;
-
-    /// The request may arrive late, after another client has held the lock.
-    #[tokio::test]
-    async fn a_hold_comes_back_only_during_the_quarantine() {
-        let server = leasehold_testbed::Redis::start();
-        let config = Config::parse(&server.url()).unwrap();
-        let wire = Wire::connect(&config, &[], |_| {}, || {}).await.unwrap();
-        let ttl = Duration::from_mins(10);
-        let terms = Terms { ttl, owner: Note::default(), detached: false };
-        let terms = SessionTerms::new("0123456789abcdef0123456789abcdef".into(), &terms);
-        let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());
-        let claim = Claim::exclusive(id, key, Note::default());
-        // In 1970, and in 2255.
-        for (server_end_ms, exists) in [(1, "0"), (9_000_000_000_000, "1")] {
-            let (terms, claim) = (terms.clone(), claim.clone());
-            let hold = ForgottenHold { terms, claim, fence: Fence::new(7) };
-            let quarantine = Quarantine::new(Duration::ZERO, server_end_ms);
-            restore_holds(&wire, quarantine, vec![hold], ttl).await.unwrap();
-            assert_eq!(server.cli(&["EXISTS", "k"]), exists);
-        }
+    let names = keys::names_with_tombstone(&claim.key, claim.id);
+    match wire.run_in(Some(life), &scripts::RECLAIM, &names, &arguments, || Ok(())).await {
+        Err(failure) if failure.is_unavailable() && failure.redirect().is_none() => Err(failure),
+        // If the hold could not be restored, its next renewal reports the loss.
+        _ => Ok(()),
     }
 }

@@ -2,21 +2,36 @@
 
 use std::sync::{LazyLock, OnceLock};
 
+use super::life::{LAST_SLOT, key_of_life};
+
 /// A script, with a lazily built source for each form.
 #[derive(Debug)]
 pub struct Script {
-    body: &'static str,
-    forms: [OnceLock<Source>; 3],
+    /// The part that is safe on a server that has lost data, and so precedes a cheap guard.
+    unguarded: &'static str,
+    guarded: &'static str,
+    forms: [OnceLock<Source>; 16],
+}
+
+/// How a script checks that the server has not lost data or been replaced.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Guard {
+    None,
+    /// `guard.lua` on a single server.
+    Server,
+    /// `guard.lua` on a cluster node, where the life's key is an argument.
+    Node,
+    /// `strict_guard.lua`, for the `quarantine` option.
+    Strict,
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Form {
-    /// Used without the `quarantine` option.
-    Plain,
-    /// First checks that the server has not lost data or been replaced (`guard.lua`).
-    Guarded,
-    /// Like `Guarded`, but grants nothing. Used during a quarantine.
-    Quarantined,
+pub(super) struct Form {
+    pub(super) guard: Guard,
+    /// `false` during a quarantine.
+    pub(super) grants: bool,
+    /// Whether locks are mirrored into their plain keys (`share_keys`).
+    pub(super) mirrors: bool,
 }
 
 #[derive(Debug)]
@@ -26,66 +41,92 @@ pub(super) struct Source {
 }
 
 impl Source {
-    fn new(text: String) -> Self {
+    pub(super) fn new(text: String) -> Self {
         Self { hash: ::redis::Script::new(&text).get_hash().to_owned(), text }
     }
 }
 
 impl Script {
     pub fn new(body: &'static str) -> Self {
-        Self { body, forms: Default::default() }
+        Self::in_parts("", body)
+    }
+
+    fn in_parts(unguarded: &'static str, guarded: &'static str) -> Self {
+        Self { unguarded, guarded, forms: Default::default() }
+    }
+
+    /// Whether the script depends on the server's life, even without the `quarantine` option.
+    pub(super) const fn is_guarded(&self) -> bool {
+        !self.guarded.is_empty()
     }
 
     pub(super) fn source(&self, form: Form) -> &Source {
         const GUARD: &str = include_str!("../scripts/guard.lua");
-        self.forms[form as usize].get_or_init(|| {
-            let (guard, grants) = match form {
-                Form::Plain => ("", true),
-                Form::Guarded => (GUARD, true),
-                Form::Quarantined => (GUARD, false),
+        const STRICT: &str = include_str!("../scripts/strict_guard.lua");
+        let Form { guard, grants, mirrors } = form;
+        let guard = if self.is_guarded() || guard == Guard::Strict { guard } else { Guard::None };
+        let index = 4 * guard as usize + 2 * usize::from(grants) + usize::from(mirrors);
+        self.forms[index].get_or_init(|| {
+            let (first, guard) = match guard {
+                Guard::None => ("", String::new()),
+                Guard::Server => {
+                    ("", format!("local LIFE = '{}'\n{GUARD}", key_of_life(LAST_SLOT)))
+                }
+                Guard::Node => ("", format!("local LIFE = table.remove(ARGV)\n{GUARD}")),
+                Guard::Strict => (STRICT, String::new()),
             };
-            Source::new(format!("{guard}local GRANTS = {grants}\n{}", self.body))
+            let Self { unguarded, guarded, .. } = self;
+            let constants = format!("local GRANTS, MIRROR = {grants}, {mirrors}");
+            Source::new(format!("{first}{constants}\n{unguarded}{guard}{guarded}"))
         })
     }
 }
 
+/// The files before the semicolon precede the guard.
 macro_rules! script {
-    ($($part:literal),+) => {
-        LazyLock::new(|| {
-            Script::new(concat!($(include_str!(concat!("../scripts/", $part, ".lua")), "\n"),+))
-        })
+    ($($unguarded:literal),*; $($guarded:literal),*) => {
+        LazyLock::new(|| Script::in_parts(
+            concat!($(include_str!(concat!("../scripts/", $unguarded, ".lua")), "\n"),*),
+            concat!($(include_str!(concat!("../scripts/", $guarded, ".lua")), "\n"),*),
+        ))
     };
 }
 
-// The fast path comes before the functions for contended locks, because defining functions takes
-// time on the server.
-pub static ENTER: LazyLock<Script> = script!("enter", "common", "line", "ask", "enter_contended");
-pub static ENTER_ALL: LazyLock<Script> =
-    script!("enter_all", "common", "line", "ask", "enter_all_contended");
-pub static LEAVE: LazyLock<Script> = script!("leave", "common", "line", "leave_contended");
-pub static ENTER_EACH: LazyLock<Script> = script!("enter_each");
-pub static LEAVE_EACH: LazyLock<Script> = script!("leave_each");
-pub static AMEND: LazyLock<Script> = script!("common", "line", "amend");
-pub static RESERVE: LazyLock<Script> = script!("common", "line", "reserve");
-pub static BEAT: LazyLock<Script> = script!("common", "line", "beat");
-pub static REVOKE: LazyLock<Script> = script!("common", "line", "revoke");
-pub static INSPECT: LazyLock<Script> = script!("common", "line", "inspect");
-pub static AWAITED: LazyLock<Script> = script!("awaited");
-pub static READ: LazyLock<Script> = script!("records/read");
-pub static WRITE: LazyLock<Script> = script!("common", "line", "records/record", "records/write");
-pub static SEAL: LazyLock<Script> = script!("common", "line", "records/record", "records/seal");
-pub static SEAL_EACH: LazyLock<Script> = script!("records/seal_each");
-pub static TAKE: LazyLock<Script> = script!("common", "records/record", "records/take");
+/// A script about one or more locks: its fast paths, the shared functions, and the rest. A fast
+/// path comes first because defining functions takes time on the server.
+macro_rules! lock_script {
+    ($($unguarded:literal)?; $($fast:literal)?; $($rest:literal),+) => {
+        script!($($unguarded)?; $($fast,)? "common", "state", "inherit", "line", $($rest),+)
+    };
+}
 
-/// This script and the next two are rarely needed, so they are not preloaded.
-pub static LEFT: LazyLock<Script> =
-    LazyLock::new(|| Script::new("return redis.call('PTTL', KEYS[1])"));
-pub static SHORTEN: LazyLock<Script> = script!("common", "line", "shorten");
-pub static TOMBSTONE: LazyLock<Script> = script!("tombstone");
+pub static ENTER: LazyLock<Script> = lock_script!(; "enter"; "ask", "enter_contended");
+pub static ENTER_ALL: LazyLock<Script> = lock_script!(; "enter_all"; "ask", "enter_all_contended");
+pub static LEAVE: LazyLock<Script> = lock_script!("leave"; ; "leave_contended");
+pub static ENTER_EACH: LazyLock<Script> = script!(; "enter_each");
+pub static LEAVE_EACH: LazyLock<Script> = script!("leave_each";);
+pub static AMEND: LazyLock<Script> = lock_script!(; ; "amend");
+pub static RESERVE: LazyLock<Script> = lock_script!(; ; "reserve");
+pub static BEAT: LazyLock<Script> = lock_script!(; "beat"; "beat_contended");
+pub static REVOKE: LazyLock<Script> = lock_script!(; ; "revoke");
+pub static INSPECT: LazyLock<Script> = lock_script!(; ; "inspect");
+pub static AWAITED: LazyLock<Script> = script!("awaited";);
+pub static READ: LazyLock<Script> = script!("records/read";);
+pub static WRITE: LazyLock<Script> = lock_script!(; ; "records/record", "records/write");
+pub static SEAL: LazyLock<Script> = lock_script!(; ; "records/record", "records/seal");
+pub static SEAL_EACH: LazyLock<Script> = script!("records/seal_each";);
+pub static TAKE: LazyLock<Script> = script!("common", "records/record", "records/take";);
+pub(super) static SWEEP: LazyLock<Script> = lock_script!(; ; "sweep");
+pub(super) static SWEEP_RECORDS: LazyLock<Script> = script!("common", "records/sweep";);
 
-/// This script and the next are only needed for `quarantine`, so they are not preloaded.
-pub static LIFE: LazyLock<Script> = script!("life");
-pub static RECLAIM: LazyLock<Script> = script!("common", "line", "reclaim");
+// The following scripts are rarely needed, so they are not preloaded.
+pub static LEFT: LazyLock<Script> = script!("common", "records/left";);
+pub static SHORTEN: LazyLock<Script> = lock_script!(; ; "shorten");
+pub static TOMBSTONE: LazyLock<Script> = script!("tombstone";);
+pub(super) static RECLAIM: LazyLock<Script> = lock_script!(; ; "reclaim");
+pub(super) static CONVERT: LazyLock<Script> = script!("common", "records/convert";);
+pub(super) static DUE: LazyLock<Script> = script!("due";);
+pub(super) static TURN: LazyLock<Script> = script!("turn";);
 
 /// A no-op script that lists the hashes of [`all`] scripts. It is sent after them, so a server that
 /// knows it has received them too.
@@ -94,7 +135,7 @@ pub(super) fn marker(form: Form) -> Source {
     Source::new(format!("return 1 -- leasehold {}", hashes.join(" ")))
 }
 
-pub fn all() -> [&'static Script; 16] {
+pub fn all() -> [&'static Script; 18] {
     [
         &*ENTER,
         &*ENTER_ALL,
@@ -112,5 +153,7 @@ pub fn all() -> [&'static Script; 16] {
         &*SEAL,
         &*SEAL_EACH,
         &*TAKE,
+        &*SWEEP,
+        &*SWEEP_RECORDS,
     ]
 }

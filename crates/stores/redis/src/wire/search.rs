@@ -7,8 +7,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt};
+use leasehold_store::clock;
 use leasehold_store::flight::{self, Flight};
-use leasehold_store::metrics;
 use leasehold_store::pace::Pace;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
@@ -16,11 +16,13 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::super::config::{Address, Config, Location};
 use super::failure::{Failure, FailureExt as _};
-use super::link::{PushMessage, Wire};
+use super::link::{PushMessage, Use, Wire};
 use super::live::{Listener, Live};
 use super::pool::ConnectionPool;
-use super::reclaim;
 use super::sentinel::SentinelWatch;
+
+/// A client with holds to restore does not back off until this many attempts are in flight.
+const MAX_URGENT_ATTEMPTS: usize = 8;
 
 pub(super) type SearchFlight = Flight<Result<Arc<Live>, Failure>>;
 
@@ -103,10 +105,8 @@ impl Search {
         let raced = tokio::time::timeout(limit, self.race(connection)).await;
         let live = raced
             .unwrap_or_else(|_| Err(self.with_address(self.config.login.unanswered(limit))))?;
-        if let Some(quarantine) = live.wire.quarantine() {
-            metrics::quarantined(quarantine.left());
-            // A client may have 100,000 holds, so the timeout applies per step.
-            reclaim::restore_holds(&live.wire, quarantine, self.inbox.held(), limit).await?;
+        if let Some(life) = live.wire.life() {
+            live.begin(life).await?;
         }
         Ok(live)
     }
@@ -128,11 +128,14 @@ impl Search {
     /// packets or a slow server, so more attempts are started alongside it.
     async fn race(&self, connection: &Weak<dyn SearchOwner>) -> Result<Arc<Live>, Failure> {
         let mut attempts = FuturesUnordered::new();
-        let response_timeout = self.response_timeout();
+        let (stake, timeout) = (self.inbox.stake(), self.config.timeout);
+        let response_timeout = stake.response_timeout(timeout);
         let mut pause = response_timeout;
         loop {
             attempts.push(self.attempt(connection));
-            if let Ok(Some(found)) = tokio::time::timeout(pause, attempts.next()).await {
+            let is_urgent = stake.restores && attempts.len() < MAX_URGENT_ATTEMPTS;
+            let wait = if is_urgent { stake.max_silence(timeout, Duration::ZERO) } else { pause };
+            if let Ok(Some(found)) = tokio::time::timeout(wait, attempts.next()).await {
                 self.silent.store(false, Ordering::Release);
                 return found;
             }
@@ -194,9 +197,12 @@ impl Search {
             let end = end.clone();
             move || end.trigger()
         };
-        let wire = Wire::connect(&config, &channels, heard, ended).await;
+        let purpose = Use::Shared { channels: &channels, has_holds: self.inbox.stake().restores };
+        let began = clock::now();
+        let wire = Wire::connect(&config, purpose, heard, ended).await;
+        let latency = clock::now().since(began);
         let wire = wire.map_err(|failure| self.with_address(failure))?;
-        let silent = end.clone().after(wire.until_unresponsive(self.config.timeout, {
+        let silent = end.clone().after(wire.until_unresponsive(self.config.timeout, latency, {
             let inbox = Arc::clone(&self.inbox);
             move || inbox.stake()
         }));
@@ -218,6 +224,11 @@ impl Search {
             closed,
             replaced,
             _watches: watches,
+            inbox: Arc::clone(&self.inbox),
+            meeting: tokio::sync::Mutex::default(),
+            slots: Mutex::default(),
+            sweeper: Mutex::default(),
+            is_full: Arc::default(),
         }))
     }
 }

@@ -19,7 +19,7 @@ use tokio::sync::Notify;
 
 use super::super::config::{Address, Config, Sentinels};
 use super::failure::{Failure, FailureExt as _, within};
-use super::link::{PushMessage, ReportedPrimary, Wire};
+use super::link::{PushMessage, ReportedPrimary, Use, Wire};
 
 /// The sentinel that leads a failover announces the promotion on the second channel, and uses the
 /// first only after it has reconfigured all replicas.
@@ -123,7 +123,7 @@ async fn connect(sentinel: &Config, announced: &Arc<Notify>) -> Result<Wire, Fai
             announced.notify_one();
         }
     };
-    Wire::connect(sentinel, &[], on_push, || {}).await
+    Wire::connect(sentinel, Use::Auxiliary, on_push, || {}).await
 }
 
 /// Returns the newest primary that a majority reports. `epoch` is the last accepted epoch.

@@ -62,6 +62,12 @@ impl Topology {
         primaries
     }
 
+    /// The slots that `node` serves, in ascending order.
+    pub(in super::super) fn slots_of(&self, node: &Member) -> Vec<u16> {
+        let own = self.ranges.iter().filter(|(_, (_, serving))| serving == node);
+        own.flat_map(|(last, (first, _))| *first..=*last).collect()
+    }
+
     /// Replaces empty hosts with `host`, the host of the node that was queried.
     pub(in super::super) fn with_default_host(mut self, host: &str) -> Self {
         for (_, node) in self.ranges.values_mut() {

@@ -33,7 +33,7 @@ async fn replicated_holds_survive_the_death_of_the_primary() {
 }
 
 #[tokio::test]
-async fn a_grant_that_no_replica_has_is_lost_and_the_fence_grows() {
+async fn a_grant_that_no_replica_has_is_restored_and_the_fence_grows() {
     let cluster = RedisCluster::start(&Redis::options().password("s3cret"));
     let (node, other) = (Node::new(&cluster.url()).await, Node::new(&cluster.url()).await);
     let key = key_of(0, 0);
@@ -41,13 +41,13 @@ async fn a_grant_that_no_replica_has_is_lost_and_the_fence_grows() {
     // The replica loses its primary, and cannot connect to it again.
     cluster.nodes()[3].cli(&["CONFIG", "SET", "masterauth", "wrong"]);
     cluster.nodes()[0].cli(&["CLIENT", "KILL", "TYPE", "replica"]);
-    let lost = node.acquire(&held).await;
+    let before = node.acquire(&held).await;
     cluster.nodes()[0].kill();
     cluster.until_served_by(&key, 3);
-    let after = held_in_the_end(&other, &next).await;
-    assert!(after > lost, "{after:?} after {lost:?}");
-    let renewed = node.renew_at_last(std::slice::from_ref(&held)).await;
-    assert_eq!(renewed, Renewed::Extended { lost: vec![held.id] }, "the holder learns of it");
+    held_in_the_end(&other, &claim(&key_of(0, 1))).await;
+    assert_eq!(other.waits(&next).await.holder.unwrap().claim, Some(held.id));
+    assert_eq!(node.leave(&held).await, Left::Released);
+    assert!(held_in_the_end(&other, &next).await > before);
 }
 
 #[tokio::test]
@@ -66,6 +66,8 @@ async fn a_paused_primary_is_left_and_comes_back_as_a_replica() {
         cluster.until_served_by(&key, 3);
         let again = Node { store: store(&cluster.url()), session: patient.session.clone() };
         assert_eq!(held_in_the_end(&again, &held).await, first, "the same hold");
+        // Until the quarantine is over, the first handle could restore the hold.
+        held_in_the_end(&node, &claim(&key_of(0, 1))).await;
         assert_eq!(again.leave(&held).await, Left::Released);
         let next = claim(&key);
         let fence = held_in_the_end(&node, &next).await;
@@ -83,7 +85,7 @@ async fn a_paused_primary_is_left_and_comes_back_as_a_replica() {
     let renewed = patient.renew_at_last(roll).await;
     assert_eq!(renewed, Renewed::Extended { lost: vec![held.id] });
     assert!(node.extends(&next).await);
-    assert_eq!(cluster.nodes()[3].cli(&["GET", &key]), next.id.to_hex());
+    assert_eq!(cluster.nodes()[3].holder(&key).unwrap(), next.id.to_hex());
 }
 
 #[tokio::test]
@@ -115,7 +117,7 @@ async fn an_idle_client_notices_nothing_of_a_failover() {
     // Even a try holds, and it does not wait for a dead node.
     let held = claim(&key);
     assert!(matches!(node.attempt(&held).await, Place::Held(_)));
-    assert_eq!(cluster.nodes()[3].cli(&["GET", &key]), held.id.to_hex());
+    assert_eq!(cluster.nodes()[3].holder(&key).unwrap(), held.id.to_hex());
 }
 
 #[tokio::test]
@@ -125,8 +127,7 @@ async fn a_grant_counts_only_when_the_replica_has_it() {
     let node = Node::new(&url).await;
     let (kept, other) = (claim(&key_of(0, 0)), claim(&key_of(1, 0)));
     node.acquire(&kept).await;
-    let keys = cluster.nodes()[3].cli(&["KEYS", kept.key.as_str()]);
-    assert_eq!(keys, kept.key.as_str(), "the replica has it");
+    assert!(cluster.nodes()[3].lock_key(kept.key.as_str()).is_some(), "the replica has it");
     cluster.nodes()[4].pause();
     let entered =
         node.store.enter(&node.session, &other, leasehold_core::Enter::Try).await.unwrap_err();
@@ -134,4 +135,18 @@ async fn a_grant_counts_only_when_the_replica_has_it() {
     assert_eq!(entered.effect(), leasehold::Effect::Unknown, "the session gives it back");
     assert!(node.extends(&kept).await, "each node counts its own replicas");
     cluster.nodes()[4].resume();
+}
+
+/// No connection closes, and the node's life is not in the lock's slot.
+#[tokio::test]
+async fn a_holder_restores_its_lock_on_a_flushed_node() {
+    let cluster = cluster();
+    let (node, other) = (Node::new(&cluster.url()).await, Node::new(&cluster.url()).await);
+    let held = claim(&key_of(1, 0));
+    node.acquire(&held).await;
+    other.acquire(&claim(&key_of(1, 1))).await;
+    cluster.nodes()[1].cli(&["FLUSHALL"]);
+    let refused = crate::ahead(other.attempt(&claim(held.key.as_str())).await);
+    assert_eq!(refused.holder.unwrap().claim, Some(held.id));
+    assert!(node.extends(&held).await);
 }

@@ -27,7 +27,7 @@ async fn a_hold_and_its_line_go_with_their_slot() {
     let told = soon(other.told(&waiting)).await;
     assert!(matches!(told, Some(Place::Held(fence)) if fence > first), "{told:?}");
     assert_eq!(other.leave(&waiting).await, Left::Released);
-    assert_eq!(cluster.nodes()[0].cli(&["DBSIZE"]), "0");
+    assert_eq!(cluster.nodes()[0].keys(), [""; 0]);
 }
 
 #[tokio::test]
@@ -42,7 +42,7 @@ async fn keys_on_both_nodes_wait_until_the_move_is_done() {
         "MIGRATE",
         "127.0.0.1",
         &cluster.nodes()[1].port().to_string(),
-        &key,
+        &cluster.nodes()[0].lock_key(&key).unwrap(),
         "0",
         "10000",
     ]);

@@ -3,6 +3,7 @@
 use futures::future::join_all;
 use leasehold::Client;
 use leasehold_core::Renewed;
+use leasehold_testbed::RedisCluster;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -10,8 +11,12 @@ use super::{cluster, key_of};
 use crate::{Node, claim, soon};
 
 /// The URL of a proxy before a node. Clients of the proxy do not learn that the node is in a
-/// cluster.
-async fn hide(node: u16) -> String {
+/// cluster. It forwards nothing to other nodes, so the node also gets the slot of the server's life.
+async fn hide(cluster: &RedisCluster) -> String {
+    cluster.begin_move("{hia}", 2, 0);
+    cluster.move_keys("{hia}", 2, 0);
+    cluster.end_move("{hia}", 2, 0);
+    let node = cluster.nodes()[0].port();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
@@ -43,7 +48,7 @@ async fn forward(client: TcpStream, server: TcpStream) -> std::io::Result<()> {
 #[tokio::test]
 async fn a_cluster_that_looks_like_one_server_renews_all_holds() {
     let cluster = cluster();
-    let url = hide(cluster.nodes()[0].port()).await;
+    let url = hide(&cluster).await;
     let node = Node::new(&url).await;
     let [first, second, never] = [0, 1, 2].map(|number| claim(&key_of(0, number)));
     node.acquire(&first).await;
@@ -60,7 +65,9 @@ async fn a_cluster_that_looks_like_one_server_renews_all_holds() {
 #[tokio::test]
 async fn a_cluster_that_looks_like_one_server_refuses_one_batch() {
     let cluster = cluster();
-    let node = Node::new(&hide(cluster.nodes()[0].port()).await).await;
+    let node = Node::new(&hide(&cluster).await).await;
+    cluster.nodes()[0].cli(&["CONFIG", "RESETSTAT"]);
+    node.acquire(&claim(&key_of(0, 10))).await;
     let claims: Vec<_> = (0..10).map(|number| claim(&key_of(0, number))).collect();
     join_all(claims.iter().map(|claim| node.acquire(claim))).await;
     join_all(claims.iter().map(|claim| node.leave(claim))).await;

@@ -24,8 +24,9 @@ async fn keys_with_braces_are_locked_handed_over_and_listed() {
         assert!(node.extends(&held).await && other.extends(&waiting).await, "{key}");
         let primary = cluster.serving(key, 0);
         served_by.insert(primary);
-        let names = cluster.nodes()[primary].cli(&["KEYS", "*"]);
-        assert_eq!(names.lines().count(), 4, "all four of {key} and nothing else: {names}");
+        let mut names = cluster.nodes()[primary].keys();
+        names.retain(|name| !name.contains(":tombstone:"));
+        assert_eq!(names.len(), 3, "all three of {key} and nothing else: {names:?}");
         assert_eq!(node.store.keys("").await.unwrap(), std::slice::from_ref(&held.key));
         assert_eq!(node.store.inspect(&held.key).await.unwrap().waiters.len(), 1);
         assert_eq!(node.leave(&held).await, Left::Released);
@@ -33,7 +34,6 @@ async fn keys_with_braces_are_locked_handed_over_and_listed() {
         let told = soon(other.told(&waiting)).await;
         assert!(matches!(told, Some(Place::Held(fence)) if fence > first), "{key}: {told:?}");
         assert!(other.store.revoke(&waiting.key, &waiting.id).await.unwrap());
-        cluster.nodes().iter().take(3).for_each(|node| drop(node.cli(&["FLUSHALL"])));
     }
     assert_eq!(served_by, BTreeSet::from([0, 1, 2]));
 }

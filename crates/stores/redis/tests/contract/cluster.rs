@@ -15,7 +15,7 @@ impl Service for ClusterService {
 
     fn sever(&self, key: &Key) {
         let node = &self.0.nodes()[self.0.serving(key.as_str(), 0)];
-        assert_eq!(node.cli(&["DEL", key.as_str()]).trim(), "1", "one holder");
+        assert!(node.delete_lock(key.as_str()), "one holder");
     }
 
     fn link(&self) -> Option<Box<dyn Link>> {

@@ -14,8 +14,7 @@ impl Service for SentinelService {
     }
 
     fn sever(&self, key: &Key) {
-        let deleted = self.0.servers()[self.0.primary()].cli(&["DEL", key.as_str()]);
-        assert_eq!(deleted.trim(), "1", "one holder");
+        assert!(self.0.servers()[self.0.primary()].delete_lock(key.as_str()), "one holder");
     }
 
     fn link(&self) -> Option<Box<dyn Link>> {

@@ -50,6 +50,17 @@ pub async fn with_time(server: &Redis, time: &'static str) -> u16 {
 pub const INTEGERS: &str =
     "(function() local t = redis.call('TIME') return {t[1] + 0, t[2] + 0} end)()";
 
+/// The port of a server whose scripts cannot read the key of its life, which they do not declare.
+/// Dragonfly forbids that, and behind a cluster proxy the key is on another shard.
+pub async fn without_undeclared_keys(server: &Redis) -> u16 {
+    let replace = |words: &mut Vec<String>| {
+        for word in words {
+            *word = word.replace("redis.pcall('GET', LIFE)", "redis.error_reply('undeclared')");
+        }
+    };
+    listen(server, PRIMARY, Arc::new(replace)).await
+}
+
 /// The port of a server whose scripts fail if they pass a Lua number of eight or more digits to a
 /// command. Redis 7.2.0 to 7.2.4 turn such a number into `1e+8` if it happens to be round.
 pub async fn without_large_numbers(server: &Redis) -> u16 {

@@ -23,11 +23,13 @@ impl Service for RedisServers {
     }
 
     fn sever(&self, key: &Key) {
-        let deleted = self.servers.iter().map(|redis| redis.cli(&["DEL", key.as_str()]));
-        let holders = deleted.filter(|deleted| deleted.trim() == "1").count();
+        let key = key.as_str();
         if self.are_shards {
+            let holders = self.servers.iter().filter(|redis| redis.delete_lock(key)).count();
             assert_eq!(holders, 1, "one holder");
         } else {
+            let holders =
+                self.servers.iter().filter(|redis| redis.cli(&["DEL", key]) == "1").count();
             assert!(holders * 2 > self.servers.len(), "a majority held it: {holders}");
         }
     }

@@ -53,7 +53,8 @@ end
 
 now = micros()
 local at, owed, rest, found, set_back = now, 0, 0, -1, false
-local bytes = string.sub(redis.call('GET', KEYS[1]) or '', 17)
+local old = redis.call('GET', KEYS[1])
+local bytes = string.sub(old or '', 17)
 if bytes ~= '' then
   if string.sub(bytes, 1, #HEAD) ~= HEAD then return {-1} end
   local burst, was, debt, parts = string.match(string.sub(bytes, #HEAD + 1),
@@ -78,7 +79,7 @@ if taken > 0 or set_back then
     .. ',"rest":' .. int(rest) .. '}'
   -- Keep the record past the time when the debt is paid off, in case the clocks drift.
   local keep = math.ceil((owed + 1) * 1.1 / 1000) + 1001
-  local trouble = put(KEYS[1], KEYS[2], HEAD .. text, keep)
+  local trouble = put(KEYS[1], KEYS[2], nil, old, HEAD .. text, keep)
   if trouble then return trouble end
   return {taken, at, owed, rest, found, 1}
 end

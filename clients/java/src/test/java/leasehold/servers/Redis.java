@@ -11,8 +11,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** The Redis server of all tests. Each test has a database or a prefix of its own. */
 public final class Redis {
     /** The shell ends the server when its input ends, which is at the end of this JVM at the latest. */
-    private static final String SCRIPT = "redis-server --bind 127.0.0.1 --port $0 --save '' --databases 1000 &"
-            + " exec >/dev/null; read -r; kill $! 2>/dev/null";
+    private static final String SCRIPT = "dir=$(mktemp -d); redis-server --bind 127.0.0.1 --port $0 --save ''"
+            + " --databases 1000 --appendonly yes --appendfsync no --dir $dir &"
+            + " exec >/dev/null; read -r; kill $! 2>/dev/null; wait; rm -r $dir";
     private static final AtomicInteger DATABASES = new AtomicInteger();
     /** The garbage collector must not close the pipes. */
     private static Process server;

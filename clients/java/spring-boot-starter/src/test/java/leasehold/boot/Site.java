@@ -134,7 +134,8 @@ final class Site implements AutoCloseable {
 
     Process startRedis(Path socket, String... options) throws IOException {
         ProcessBuilder server = new ProcessBuilder("redis-server", "--port", "0", "--unixsocket", socket.toString(),
-                "--save", "");
+                "--save", "", "--appendonly", "yes", "--appendfsync", "no",
+                "--dir", java.nio.file.Files.createTempDirectory(socket.getParent(), "redis").toString());
         server.command().addAll(List.of(options));
         Process redis = server.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
         keep(() -> redis.destroyForcibly().waitFor());

@@ -1,0 +1,19 @@
+-- KEYS: the indexes (D) of some slots.  ARGV: how many members to return at most.
+-- Returns the locks and records that have been due for a second. A lock's first score is the time of
+-- its grant, so this skips most short holds. Also deletes a slot's last fencing token once the clock
+-- has long passed it, which needs no memory.
+local time = redis.call('TIME')
+local cutoff, found = (time[1] - 1) .. '000000', {}
+for _, index in ipairs(KEYS) do
+  local room = ARGV[1] - #found
+  if room <= 0 then break end
+  local due = redis.call('ZRANGEBYSCORE', index, '-inf', cutoff, 'WITHSCORES', 'LIMIT', 0, room + 1)
+  for i = 1, #due, 2 do
+    if due[i] ~= '' then
+      found[#found + 1] = due[i]
+    elseif due[i + 1] / 1000000 + 3600 < time[1] + 0 then
+      redis.call('ZREM', index, '')
+    end
+  end
+end
+return found

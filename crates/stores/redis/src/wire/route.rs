@@ -1,0 +1,242 @@
+//! Runs one request's scripts on the connection that it was routed to, and confirms that its writes
+//! are as durable as they need to be.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ::redis::{ToRedisArgs, Value};
+use leasehold_core::{Key, Moment};
+use leasehold_store::error::ErrorKind;
+
+use super::super::config::Config;
+use super::super::keys;
+use super::failure::{Failure, FailureExt as _};
+use super::link::Wire;
+use super::live::Live;
+use super::scripts::{self, Script};
+use super::settings::Settings;
+use super::value::decode;
+
+/// How old the server's settings may be when work is confirmed, and when a detached lock is.
+const MAX_AGE_FOR_WORK: Duration = Duration::from_secs(1);
+const MAX_AGE_FOR_LOCKS: Duration = Duration::from_secs(15);
+
+/// The sweeper refreshes the settings, so a plain lock never has to.
+const ANY_AGE: Duration = Duration::from_hours(24 * 366);
+
+/// A request follows this many new lives. More suggest that a pooled connection reaches another
+/// server than the shared one.
+const MAX_LIVES: u32 = 3;
+
+/// What a write must survive, in addition to what the `replicas` option requires.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in super::super) enum Confirm {
+    /// Its owner restores it, or it may be lost.
+    Nothing,
+    /// A freeze waits for a replica if there is one, but succeeds regardless.
+    Freeze,
+    /// A detached lock needs a replica if there is one.
+    Detached,
+    /// A record of work needs a replica if there is one, and otherwise the append-only file.
+    Work,
+}
+
+/// The connection that one request was routed to.
+#[derive(Debug)]
+pub(in super::super) struct Route {
+    pub(in super::super) live: Arc<Live>,
+    /// The node is still importing the slot, so the request must be preceded by `ASKING`.
+    pub(in super::super) asking: bool,
+}
+
+impl Route {
+    pub(in super::super) const fn to(live: Arc<Live>) -> Self {
+        Self { live, asking: false }
+    }
+
+    pub(in super::super) fn quarantine(&self) -> Duration {
+        self.live.wire.quarantine().map_or(Duration::ZERO, |quarantine| quarantine.left())
+    }
+
+    /// Returns what was left of the quarantine at `moment`, if anything.
+    pub(in super::super) fn quarantine_at(&self, moment: Moment) -> Option<Duration> {
+        let left = self.live.wire.life()?.seen().quarantine.left_at(moment);
+        (!left.is_zero()).then_some(left)
+    }
+
+    /// Restores this client's holds if the server has lost them.
+    pub(in super::super) async fn probe(&self) -> Result<(), Failure> {
+        let life = self.live.life().await?;
+        match self.live.wire.probe(&life).await {
+            Err(failure) if failure.is_new_life() => {
+                self.live.end(&life);
+                self.live.life().await.map(drop)
+            }
+            probed => probed,
+        }
+    }
+
+    /// Fails if the server may evict locks or, for `is_work`, cannot keep a record of the work.
+    pub(in super::super) async fn admit(&self, is_work: bool) -> Result<(), Failure> {
+        let is_work = is_work && self.checks_durability();
+        let admits = |settings: Arc<Settings>| {
+            settings
+                .keeps_locks()
+                .and_then(|()| if is_work { settings.keeps_work() } else { Ok(()) })
+        };
+        let max_age = if is_work { MAX_AGE_FOR_WORK } else { ANY_AGE };
+        if admits(self.live.wire.settings(max_age).await?).is_ok() {
+            return Ok(());
+        }
+        // The settings may have been corrected since.
+        admits(self.live.wire.settings(Duration::ZERO).await?)
+    }
+
+    /// Whether the URL leaves it to the store to find out how a write can be made durable.
+    fn checks_durability(&self) -> bool {
+        !self.live.config.accepts_loss && self.live.config.replicas == 0
+    }
+
+    /// Whether a grant with this requirement counts only once a replica has it.
+    pub(in super::super) async fn waits_for(&self, confirm: Confirm) -> Result<bool, Failure> {
+        if confirm == Confirm::Nothing || !self.checks_durability() {
+            return Ok(self.live.config.replicas > 0);
+        }
+        let max_age = if confirm == Confirm::Work { MAX_AGE_FOR_WORK } else { MAX_AGE_FOR_LOCKS };
+        Ok(self.live.wire.settings(max_age).await?.has_replica())
+    }
+
+    pub(in super::super) async fn run(
+        &self,
+        script: &Script,
+        keys: &[impl ToRedisArgs],
+        arguments: &[impl ToRedisArgs],
+    ) -> Result<Value, Failure> {
+        self.run_on(&self.live.wire, script, keys, arguments).await
+    }
+
+    /// Runs a script that writes nothing. It also works for a user who may not write, and so cannot
+    /// record a server's new life.
+    pub(in super::super) async fn read(
+        &self,
+        script: &Script,
+        keys: &[impl ToRedisArgs],
+        arguments: &[impl ToRedisArgs],
+    ) -> Result<Value, Failure> {
+        match self.run(script, keys, arguments).await {
+            Err(failure)
+                if failure.kind == ErrorKind::Denied && self.live.wire.life().is_none() =>
+            {
+                self.live.wire.run_in(None, script, keys, arguments, || Ok(())).await
+            }
+            response => response,
+        }
+    }
+
+    async fn run_on(
+        &self,
+        wire: &Wire,
+        script: &Script,
+        keys: &[impl ToRedisArgs],
+        arguments: &[impl ToRedisArgs],
+    ) -> Result<Value, Failure> {
+        if self.asking {
+            // Boxed to keep the futures of other requests small.
+            return Box::pin(wire.run_with_asking(script, keys, arguments)).await;
+        }
+        let mut lives = 0;
+        loop {
+            let is_guarded = script.is_guarded() || self.live.config.quarantine.is_some();
+            let life = if is_guarded { Some(self.live.life().await?) } else { None };
+            let response = wire.run_in(life.as_deref(), script, keys, arguments, || Ok(())).await;
+            match (&response, &life) {
+                (Err(failure), Some(life)) if failure.is_new_life() && lives < MAX_LIVES => {
+                    self.live.end(life);
+                    lives += 1;
+                }
+                (Err(failure), _) if failure.kind == ErrorKind::Full => {
+                    self.live.is_full.notify_one();
+                    return response;
+                }
+                _ => return response,
+            }
+        }
+    }
+
+    /// Runs a script and parses its response with `read`. If `wrote` reports a write, confirms that
+    /// it is durable.
+    pub(in super::super) async fn run_confirmed<T>(
+        &self,
+        confirm: Confirm,
+        (script, keys, arguments): (&Script, &[impl ToRedisArgs], &[impl ToRedisArgs]),
+        read: impl FnOnce(Value) -> Result<T, Failure>,
+        wrote: impl FnOnce(&T) -> bool,
+    ) -> Result<T, Failure> {
+        let Config { replicas, timeout, .. } = self.live.config;
+        if !self.waits_for(confirm).await? {
+            let response = read(self.run(script, keys, arguments).await?)?;
+            if confirm == Confirm::Work && self.checks_durability() && wrote(&response) {
+                // The record stays, but the server may have changed since the work was admitted.
+                let settings = self.live.wire.settings(ANY_AGE).await;
+                settings.and_then(|it| it.keeps_work()).map_err(Failure::outcome_unknown)?;
+            }
+            return Ok(response);
+        }
+        // Boxed to keep the futures of requests without replicas small.
+        Box::pin(async move {
+            let pooled = self.live.borrow_connection().await?;
+            let response = read(self.run_on(&pooled.wire, script, keys, arguments).await?)?;
+            pooled.served();
+            let wanted = replicas.max(1);
+            let had = if wrote(&response) {
+                pooled
+                    .wire
+                    .replicated(wanted, timeout / 2)
+                    .await
+                    .map_err(Failure::outcome_unknown)?
+            } else {
+                wanted
+            };
+            pooled.return_to_pool();
+            if had < wanted {
+                self.excuse_replicas(confirm, had).await.map_err(Failure::outcome_unknown)?;
+            }
+            Ok(response)
+        })
+        .await
+    }
+
+    /// Succeeds if a write is durable enough, although only `had` replicas acknowledged it.
+    async fn excuse_replicas(&self, confirm: Confirm, had: u32) -> Result<(), Failure> {
+        let wanted = self.live.config.replicas;
+        if wanted > 0 {
+            let detail = format!(
+                "only {had} of the {wanted} replicas required by `replicas=` acknowledged it. Check \
+                 the replicas, or require fewer"
+            );
+            return Err(Failure::new(ErrorKind::Unavailable, detail));
+        }
+        if confirm == Confirm::Freeze {
+            let store = &self.live.config;
+            tracing::warn!(%store, "no replica has the freeze yet, so a failover would lose it");
+            return Ok(());
+        }
+        let settings = self.live.wire.settings(Duration::ZERO).await?;
+        if settings.has_replica() {
+            let detail =
+                "no replica acknowledged it, so a failover could lose it. Check the replicas";
+            return Err(Failure::new(ErrorKind::Unavailable, detail));
+        }
+        if confirm == Confirm::Work { settings.keeps_work() } else { Ok(()) }
+    }
+
+    /// Deletes what has expired of a lock. Returns whether it was converted from an older format.
+    pub(super) async fn sweep_lock(&self, key: &Key) -> Result<bool, Failure> {
+        match self.run(&scripts::SWEEP, &keys::names(key), &[""; 0]).await {
+            Ok(converted) => decode(converted),
+            // The key may belong to a user with other permissions.
+            Err(failure) if !failure.is_unavailable() => Ok(false),
+            Err(failure) => Err(failure),
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! The server settings that decide what it may be used for: eviction, replicas and the append-only
+//! file.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use ::redis::cmd;
+use futures::future::try_join_all;
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use leasehold_store::error::ErrorKind;
+
+use super::super::config::Config;
+use super::failure::{Failure, FailureExt as _};
+use super::link::Wire;
+use super::value::{decode, fact};
+
+const SCRIPT: &str = include_str!("../scripts/settings.lua");
+
+const REMEDIES: &str = "Set `appendonly yes` on the server, or add `?durability=none` to the URL to \
+                        accept that completed work may run again after a crash";
+
+#[derive(Debug)]
+pub(super) struct Settings {
+    read_at: Moment,
+    /// Sections of `INFO`. Empty if the user may not run it.
+    info: String,
+    /// The replicas that can acknowledge a write.
+    replicas: usize,
+    may_wait: bool,
+}
+
+impl Settings {
+    fn new(info: String) -> Self {
+        let is_online = |line: &&str| line.starts_with("slave") && line.contains("state=online");
+        let replicas = info.lines().filter(is_online).count();
+        Self { read_at: clock::now(), info, replicas, may_wait: true }
+    }
+
+    /// Returns the eviction policy, unless the server never evicts or does not say.
+    fn eviction(&self) -> Option<&str> {
+        // A managed service may hide its limit, so only an explicit zero means that there is none.
+        let is_limited = fact(&self.info, "maxmemory") != Some("0");
+        fact(&self.info, "maxmemory_policy").filter(|policy| *policy != "noeviction" && is_limited)
+    }
+
+    pub(super) const fn has_replica(&self) -> bool {
+        self.replicas > 0 && self.may_wait
+    }
+
+    /// Fails if the server may evict keys without a TTL.
+    pub(super) fn keeps_locks(&self) -> Result<(), Failure> {
+        let Some(policy) = self.eviction().filter(|policy| policy.starts_with("allkeys")) else {
+            return Ok(());
+        };
+        let detail = format!(
+            "the server may evict any key when its memory is full (`maxmemory-policy {}`), so two \
+             clients could hold the same lock. Set `maxmemory-policy` to `volatile-lru` or \
+             `noeviction`, or use another server",
+            policy.escape_debug()
+        );
+        Err(Failure::new(ErrorKind::Unsupported, detail))
+    }
+
+    /// Fails unless a record can be made to survive the crash of this server.
+    pub(super) fn keeps_work(&self) -> Result<(), Failure> {
+        let is_on = |name| fact(&self.info, name) == Some("1");
+        // The server resets this id after an hour without replicas (`repl-backlog-ttl`).
+        let is_promoted =
+            fact(&self.info, "master_replid2").is_some_and(|id| id.contains(|c| c != '0'));
+        let (kind, why) = if self.has_replica() {
+            return Ok(());
+        } else if self.replicas > 0 {
+            let why = "the server has replicas, but this user may not wait for them. Grant it \
+                       `+wait`, or add `?durability=none` to the URL to accept that completed work \
+                       may run again after a failover";
+            return Err(Failure::new(ErrorKind::Unsupported, why));
+        } else if is_on("aof_enabled") || is_promoted {
+            return Ok(());
+        } else if self.info.is_empty() {
+            let why = "this user may not run INFO, so it is unknown whether a record of completed \
+                       work survives a crash. Grant it `+info +wait`";
+            (ErrorKind::Unsupported, why)
+        } else if is_on("repl_backlog_active") {
+            let why = "the server has lost its replicas and has no append-only file, so a record of \
+                       completed work would not survive a crash. Restore a replica";
+            (ErrorKind::Unavailable, why)
+        } else {
+            let why = "the server has neither a replica nor an append-only file, so a record of \
+                       completed work would not survive a crash";
+            (ErrorKind::Unsupported, why)
+        };
+        Err(Failure::new(kind, format!("{why}. {REMEDIES}")))
+    }
+}
+
+impl Wire {
+    /// Returns the server's settings, as they were at most `max_age` ago.
+    pub(super) async fn settings(&self, max_age: Duration) -> Result<Arc<Settings>, Failure> {
+        let since = clock::now();
+        let recent = || {
+            let is_recent = |known: &Arc<Settings>| known.read_at + max_age >= since;
+            self.settings.lock().clone().filter(is_recent)
+        };
+        if let Some(known) = recent() {
+            return Ok(known);
+        }
+        // Boxed to keep the futures of requests small.
+        Box::pin(async {
+            let _turn = self.reading_settings.lock().await;
+            if let Some(known) = recent() {
+                return Ok(known);
+            }
+            // This writes nothing, so the caller's request has had no effect so far.
+            let read = Arc::new(self.read_settings().await.map_err(Failure::without_effect)?);
+            *self.settings.lock() = Some(Arc::clone(&read));
+            Ok(read)
+        })
+        .await
+    }
+
+    async fn read_settings(&self) -> Result<Settings, Failure> {
+        let may_ask = self.settings.lock().as_ref().is_some_and(|known| !known.info.is_empty());
+        let scripted = if may_ask {
+            None
+        } else {
+            self.send_optional(cmd("EVAL").arg(SCRIPT).arg(0).take()).await?
+        };
+        let sections = match scripted {
+            Some(all) => vec![Some(all)],
+            // Some managed services allow `INFO`, but not in a script.
+            None => {
+                let read = |section| self.send_optional(cmd("INFO").arg(section).take());
+                try_join_all(["memory", "persistence", "replication"].map(read)).await?
+            }
+        };
+        let info = sections.into_iter().flatten().map(decode::<String>);
+        let mut settings = Settings::new(info.collect::<Result<_, _>>()?);
+        if settings.replicas > 0 {
+            // Waiting for no replica returns immediately.
+            let waited = self.send_optional(cmd("WAIT").arg(0).arg(1).take()).await?;
+            settings.may_wait = waited.is_some();
+        }
+        Ok(settings)
+    }
+
+    /// Warns once per store if the server may evict Redlock's keys, which all have a TTL. A failure
+    /// only skips the warning.
+    pub(super) async fn warn_of_eviction(&self, config: &Config) -> Option<()> {
+        if config.warned_of_eviction.load(Ordering::Relaxed) {
+            return None;
+        }
+        let settings = self.settings(Duration::ZERO).await.ok()?;
+        let policy = settings.eviction()?.escape_debug();
+        (!config.warned_of_eviction.swap(true, Ordering::Relaxed)).then(|| {
+            tracing::warn!(
+                store = %config,
+                "Redis evicts keys when its memory is full (maxmemory-policy {policy}), and evicting \
+                 a lock lets two clients hold it. Set maxmemory-policy to noeviction"
+            );
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_server_that_can_evict_any_key_is_rejected() {
+        for (info, is_rejected) in [
+            ("maxmemory:1024\r\nmaxmemory_policy:allkeys-lru\r\n", true),
+            ("maxmemory_policy:allkeys-lfu\r\n", true),
+            ("maxmemory:0\r\nmaxmemory_policy:allkeys-lru\r\n", false),
+            ("maxmemory:1024\r\nmaxmemory_policy:volatile-lru\r\n", false),
+            ("maxmemory:1024\r\n", false),
+            ("", false),
+        ] {
+            let settings = Settings::new(info.to_owned());
+            assert_eq!(settings.keeps_locks().is_err(), is_rejected, "{info}");
+        }
+    }
+}
