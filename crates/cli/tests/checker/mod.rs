@@ -89,7 +89,6 @@ fn redis_keeps_its_locks_with_default_settings() {
 #[test]
 fn redis_keeps_its_locks_in_planned_failovers() {
     let servers = RedisSentinel::start(&Redis::options());
-    // The sentinel rejects this until the last primary has become a replica.
     check("redis-planned", &servers.url(), &LOCKS_ONLY, |_| {
         servers.sentinel_cli(0, &["SENTINEL", "FAILOVER", "locks"]);
     });

@@ -1,6 +1,8 @@
 //! Combines a store handle's concurrent requests into one script call. There are batch scripts to
-//! acquire, release and seal uncontended mutexes. To *seal* is to write a record and release.
+//! acquire, release and seal uncontended mutexes. To *seal* is to write a record and release. An idle
+//! handle releases and seals with scripts for one key, which cost less than the general ones.
 
+use std::iter::once;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -9,24 +11,28 @@ use leasehold_store::batch::{BatchAnswers, Batches};
 use leasehold_store::error::ErrorKind;
 
 use super::arg_buffer::ArgBuffer;
+use super::confirm::Confirm;
 use super::keys;
 use super::servers::Servers;
 use super::session::SessionTerms;
 use super::wire::answers::BatchEntry;
-use super::wire::{Confirm, Failure, FailureExt as _, Sign, answers, scripts};
+use super::wire::{Failure, FailureExt as _, Sign, answers, scripts};
 
 /// Larger batches save the server little time and delay the first response.
 const MAX_BATCH_SIZE: usize = 16;
+
+const LEAVE_KINDS: &[&str] = &["meta"];
+const SEAL_KINDS: &[&str] = &["meta", "version", "record"];
 
 /// A claim with its session, the number that names its tombstone (`late.rs`), and whether to reject
 /// it if its key has a record.
 type EnteringClaim = (SessionTerms, Claim, u64, bool);
 
-/// A hold's key, and its argument for `leave.lua`.
+/// A hold's key, and its argument for `leave_alone.lua`.
 type LeavingClaim = (Key, String);
 
 /// A hold's key, its record, the record's retention in milliseconds, and its argument for
-/// `leave.lua`.
+/// `leave_alone.lua`.
 type SealingClaim = (Key, Record, String, String);
 
 #[derive(Debug)]
@@ -69,37 +75,53 @@ impl RedisBatches {
             .await
     }
 
-    /// Returns `false` if the release must be sent individually.
+    /// Releases an uncontended mutex. Returns `false` if the general script is needed.
     pub(super) async fn leave(
         self: &Arc<Self>,
         claim: &Claim,
         token: String,
+        is_among_many: bool,
     ) -> Result<bool, Failure> {
-        if !self.is_batchable(claim) {
-            return Ok(false);
+        if !is_among_many || !self.is_batchable(claim) {
+            return Box::pin(self.leave_alone(&claim.key, token)).await;
         }
         let own = Arc::clone(self);
         let send = |claims| own.leave_each(claims);
         Ok(self.leaving.ask(claim.id, (claim.key.clone(), token), send).await?.is_some())
     }
 
-    /// Like [`RedisBatches::leave`], but also writes the key's record. An idle handle sends a batch
-    /// of one, because this script is much shorter than the general one.
+    async fn leave_alone(&self, key: &Key, token: String) -> Result<bool, Failure> {
+        let buffer = names_of(once(key), LEAVE_KINDS);
+        let (names, token) = (&buffer.as_strs(), &[token]);
+        let response = self.servers.request(key.as_str(), async |route| {
+            route.run(&scripts::LEAVE_ALONE, names, token).await
+        });
+        answers::written(response.await?)
+    }
+
+    /// Like [`RedisBatches::leave`], but also writes the key's record.
     pub(super) async fn seal(
         self: &Arc<Self>,
         claim: &Claim,
         request: SealingClaim,
         is_among_many: bool,
     ) -> Result<bool, Failure> {
-        if !self.is_batchable(claim) {
-            return Ok(false);
+        if !is_among_many || !self.is_batchable(claim) {
+            return Box::pin(self.seal_alone(request)).await;
         }
         let own = Arc::clone(self);
         let send = |claims| own.seal_each(claims);
-        if !is_among_many {
-            return Ok(Box::pin(send(vec![request])).await?.pop().flatten().is_some());
-        }
         Ok(self.sealing.ask(claim.id, request, send).await?.is_some())
+    }
+
+    async fn seal_alone(&self, (key, record, keep, token): SealingClaim) -> Result<bool, Failure> {
+        let buffer = names_of(once(&key), SEAL_KINDS);
+        let arguments = [record.value(), keep.as_bytes(), token.as_bytes()];
+        let seal = (&*scripts::SEAL_ALONE, &buffer.as_strs()[..], &arguments[..]);
+        let response = self.servers.request(key.as_str(), async |route| {
+            route.run_confirmed(Confirm::Work, seal, answers::written, |sealed| *sealed).await
+        });
+        response.await
     }
 
     /// The batch scripts do not write queue entries, and only a mutex can be held without one.
@@ -155,12 +177,7 @@ impl RedisBatches {
     }
 
     async fn leave_each(self: Arc<Self>, claims: Vec<LeavingClaim>) -> BatchAnswers<(), Sign> {
-        let each = || claims.iter().map(|(key, _)| key);
-        let mut buffer = ArgBuffer::with_capacity(3 * claims.len());
-        for kind in [None, Some("meta")] {
-            buffer.add_each(each(), kind);
-        }
-        buffer.add_indexes(each());
+        let buffer = names_of(claims.iter().map(|(key, _)| key), LEAVE_KINDS);
         let names = &buffer.as_strs();
         let tokens = &claims.iter().map(|(_, token)| token.as_str()).collect::<Vec<_>>();
         let response = self.servers.request(names[0], async |route| {
@@ -172,12 +189,7 @@ impl RedisBatches {
     }
 
     async fn seal_each(self: Arc<Self>, claims: Vec<SealingClaim>) -> BatchAnswers<(), Sign> {
-        let each = || claims.iter().map(|(key, ..)| key);
-        let mut buffer = ArgBuffer::with_capacity(5 * claims.len());
-        for kind in [None, Some("meta"), Some("version"), Some("record")] {
-            buffer.add_each(each(), kind);
-        }
-        buffer.add_indexes(each());
+        let buffer = names_of(claims.iter().map(|(key, ..)| key), SEAL_KINDS);
         let names = &buffer.as_strs()[..];
         let mut arguments = Vec::with_capacity(3 * claims.len());
         for (_, record, keep, token) in &claims {
@@ -203,4 +215,15 @@ impl RedisBatches {
         let had_no_effect = failure.had_no_effect() || failure.kind == ErrorKind::Denied;
         if had_no_effect && !failure.is_unavailable() { Ok(Vec::new()) } else { Err(failure) }
     }
+}
+
+/// Returns all plain keys, then all auxiliary keys of each kind, then all indexes.
+fn names_of<'a>(keys: impl ExactSizeIterator<Item = &'a Key> + Clone, kinds: &[&str]) -> ArgBuffer {
+    let mut buffer = ArgBuffer::with_capacity((kinds.len() + 2) * keys.len());
+    buffer.add_each(keys.clone(), None);
+    for kind in kinds {
+        buffer.add_each(keys.clone(), Some(kind));
+    }
+    buffer.add_indexes(keys);
+    buffer
 }

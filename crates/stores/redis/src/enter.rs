@@ -37,6 +37,11 @@ const MAX_RECHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// After a lease expires, each waiter checks this much later than the one ahead of it.
 pub const STAGGER: Duration = Duration::from_millis(20);
 
+/// The sentinels name a new primary about a second after a planned failover starts. Even a try-lock or
+/// a freeze waits for that.
+const FAILOVER_RETRIES: u32 = 20;
+const FAILOVER_PAUSE: Duration = Duration::from_millis(100);
+
 /// Limits `enter_all`, because a running script blocks all other clients.
 const MAX_KEYS_PER_SCRIPT: usize = RENEW_BATCH;
 
@@ -50,6 +55,7 @@ impl Redis {
         let terms = self.validate_entry(session, claim)?;
         self.register_claim(session, claim);
         let failed = |failure: Failure| failure.during(ENTER, self, Some(&claim.key));
+        let mut superseded = 0;
         loop {
             let sent = clock::now();
             self.write_tombstones(claim.id).await.map_err(failed)?;
@@ -58,7 +64,14 @@ impl Redis {
             let joining = if enter == Enter::Stay { &[] } else { std::slice::from_ref(claim) };
             let request = self.tombstones.begin(&claim.key, joining);
             let entered = self.send_enter(session, &terms, claim, enter, &request).await;
-            let entered = request.end(entered).map_err(failed)?;
+            let entered = request.end(entered);
+            if entered.as_ref().is_err_and(Failure::is_superseded) && superseded < FAILOVER_RETRIES
+            {
+                superseded += 1;
+                Box::pin(tokio::time::sleep(FAILOVER_PAUSE)).await;
+                continue;
+            }
+            let entered = entered.map_err(failed)?;
             self.inbox.renewed(claim.id, sent);
             if enter != Enter::Try && matches!(entered, Entered::Held(_) | Entered::Behind(_)) {
                 // Another process may have opened the session. Register it only if the claim still

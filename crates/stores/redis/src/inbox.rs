@@ -15,9 +15,10 @@ use leasehold_store::mailbox::Mailbox;
 use leasehold_store::pace::Pace;
 use parking_lot::Mutex;
 
+use super::confirm::Confirm;
 use super::keys;
 use super::session::SessionTerms;
-use super::wire::{Confirm, ForgottenHold, Listener, Stake};
+use super::wire::{ForgottenHold, Listener, Stake};
 
 /// Closed sessions are remembered so that a late `enter` cannot use one.
 const MAX_CLOSED_SESSIONS: usize = 256;
@@ -314,6 +315,11 @@ impl Inbox {
             .claims
             .get(&claim)
             .is_some_and(|known| known.held.is_some() && known.is_before_deadline())
+    }
+
+    /// Like [`Inbox::surely_holds`], for a claim that was granted at once.
+    pub(super) fn holds_without_waiting(&self, claim: ClaimId) -> bool {
+        self.surely_holds(claim) && !self.state.lock().channels.contains_key(&claim)
     }
 
     pub(super) fn shortening(&self, claim: ClaimId) {

@@ -13,6 +13,7 @@ mod arg_buffer;
 mod batches;
 mod cluster;
 pub mod config;
+mod confirm;
 pub mod enter;
 pub mod examine;
 pub mod inbox;

@@ -15,9 +15,10 @@ use leasehold_core::{
 use leasehold_store::clock;
 
 use super::arg_buffer::ArgBuffer;
+use super::confirm::Confirm;
 use super::session::SessionTerms;
 use super::wire::scripts::{self, Script};
-use super::wire::{BRIEF_QUARANTINE, Confirm, Failure, FailureExt as _, answers};
+use super::wire::{BRIEF_QUARANTINE, Failure, FailureExt as _, answers};
 use super::{Redis, keys};
 
 pub(super) const MAX_CONCURRENT_REQUESTS: usize = 256;
@@ -69,34 +70,30 @@ impl Redis {
         Ok(())
     }
 
-    /// Releases or withdraws a claim, in a batch if the handle is busy.
+    /// Releases or withdraws a claim. A mutex that was free is probably still uncontended, so it
+    /// tries a cheaper script first, in a batch if the handle is busy.
     pub(super) async fn leave_queue(&self, claim: &Claim) -> Result<Left, Failure> {
         self.batches.entering.outwait(claim.id).await;
         let in_flight = self.batches.leaving.begin();
-        let is_batched = in_flight.is_among_many && self.tombstones.due(claim.id).is_none();
-        if is_batched && self.batches.leave(claim, self.releasing(claim.id)).await? {
-            self.forget(claim.id);
-            return Ok(Left::Released);
+        if claim.limit() == 1
+            && self.tombstones.due(claim.id).is_none()
+            && self.inbox.holds_without_waiting(claim.id)
+        {
+            let _hurry = self.inbox.pace.hurry();
+            if self.batches.leave(claim, releasing(claim.id, true), in_flight.is_among_many).await?
+            {
+                self.forget(claim.id);
+                return Ok(Left::Released);
+            }
         }
         // Boxed to keep the futures of batched requests small.
         Box::pin(self.send_leave(claim.id, &claim.key)).await
     }
 
-    /// Returns the argument that names a claim in a release. If the lease is known to be valid, it is
-    /// the start of an uncontended mutex's metadata, and the script need not read the clock.
-    fn releasing(&self, claim: ClaimId) -> String {
-        let mut text = String::with_capacity(35);
-        if self.inbox.surely_holds(claim) {
-            text.push_str("2- ");
-        }
-        claim.write_hex(&mut text);
-        text
-    }
-
     pub(super) async fn send_leave(&self, claim: ClaimId, key: &Key) -> Result<Left, Failure> {
         let _hurry = (!self.inbox.is_waiting(claim)).then(|| self.inbox.pace.hurry());
         self.write_tombstones(claim).await?;
-        let found = self.run_to_completion(&scripts::LEAVE, key, &[&self.releasing(claim)]).await?;
+        let found = self.run_to_completion(&scripts::LEAVE, key, &[&claim.to_hex()]).await?;
         let left = answers::left(&found)?;
         self.forget(claim);
         Ok(left)
@@ -166,8 +163,11 @@ impl Redis {
         let expiry = if importance == Importance::Expendable { "ttl" } else { "" };
         let arguments =
             [record.value(), keep.as_bytes(), expiry.as_bytes(), what.as_bytes(), which.as_bytes()];
-        let is_work = matches!(importance, Importance::Start | Importance::Completion);
-        let confirm = if is_work { Confirm::Work } else { Confirm::Nothing };
+        let confirm = match importance {
+            Importance::Expendable => Confirm::Nothing,
+            Importance::Start | Importance::Completion => Confirm::Work,
+            _ => Confirm::Primary,
+        };
         let response = self.servers.request(key.as_str(), async |route| {
             if importance == Importance::Start {
                 route.admit(true).await?;
@@ -181,7 +181,8 @@ impl Redis {
     pub(super) async fn send_seal(&self, claim: &Claim, record: &Record) -> Result<bool, Failure> {
         self.write_tombstones(claim.id).await?;
         let in_flight = self.batches.sealing.begin();
-        let (keep, token) = (retention_millis(record), self.releasing(claim.id));
+        let keep = retention_millis(record);
+        let token = releasing(claim.id, self.inbox.surely_holds(claim.id));
         let request = (claim.key.clone(), record.clone(), keep.clone(), token.clone());
         if self.batches.seal(claim, request, in_flight.is_among_many).await? {
             self.forget(claim.id);
@@ -389,6 +390,17 @@ impl Redis {
         }
         Ok(found)
     }
+}
+
+/// Returns the argument that names a claim in a release. If the lease `is_valid`, it is the start of
+/// an uncontended mutex's metadata, and the script need not read the clock.
+fn releasing(claim: ClaimId, is_valid: bool) -> String {
+    let mut text = String::with_capacity(35);
+    if is_valid {
+        text.push_str("2- ");
+    }
+    claim.write_hex(&mut text);
+    text
 }
 
 fn retention_millis(record: &Record) -> String {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use leasehold_core::{Note, Party, SessionId, Terms};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-use super::wire::Confirm;
+use super::confirm::Confirm;
 
 /// A shorter lease could expire during a GC pause, a `BGSAVE` or a single retransmission.
 pub(super) const MIN_TTL: Duration = Duration::from_millis(100);

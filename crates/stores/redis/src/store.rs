@@ -15,10 +15,11 @@ use leasehold_store::property::{Properties, Property};
 use leasehold_store::random;
 use leasehold_store::store::{Guarantees, Store};
 
+use super::confirm::Confirm;
 use super::requests::MAX_CONCURRENT_REQUESTS;
 use super::servers::{MAX_BRIEF_QUARANTINE, Servers};
 use super::session::SessionTerms;
-use super::wire::{Confirm, Failure, FailureExt as _, Route, retry_read};
+use super::wire::{Failure, FailureExt as _, Route, retry_read};
 use super::{GUARANTEES, PROPERTIES, QUARANTINE_PROPERTIES, Redis, keys};
 
 /// The largest reservation, which covers the last 100 ms of the server's clock at one token per
@@ -162,7 +163,7 @@ impl Store for Redis {
     async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
         let place = self.inbox.mailbox.told(claim.id).await;
         let confirm = self.inbox.terms(session).map_or(Confirm::Nothing, |terms| terms.confirm());
-        let waits = async |route: Route| route.waits_for(confirm).await;
+        let waits = async |route: Route| route.must_confirm(confirm).await;
         if self.servers.config().replicas > 0
             || (confirm != Confirm::Nothing
                 && Box::pin(self.servers.request(claim.key.as_str(), waits)).await.unwrap_or(true))

@@ -196,13 +196,16 @@ async fn a_hand_over_costs_the_same_with_one_waiter_and_with_fifty() {
         let key = format!("job/{waiters}");
         let held = claim(&key);
         node.acquire(&held).await;
-        let line: Vec<_> = (0..waiters).map(|_| claim(&key)).collect();
+        let line: Vec<_> = (0..=waiters).map(|_| claim(&key)).collect();
         for waiting in &line {
             node.enter(waiting).await;
         }
-        server.cli(&["CONFIG", "RESETSTAT"]);
+        // A holder that did not wait first tries the script for an uncontended release.
         node.leave(&held).await;
         assert!(soon(node.told(&line[0])).await.is_some());
+        server.cli(&["CONFIG", "RESETSTAT"]);
+        node.leave(&line[0]).await;
+        assert!(soon(node.told(&line[1])).await.is_some());
         costs.push(counted(&server));
     }
     assert_eq!(costs[0], costs[1]);
@@ -237,8 +240,12 @@ async fn a_renewal_is_one_request_for_256_claims() {
         node.acquire(&held).await;
         roll.push(held);
     }
+    // The handle that acquired them would check the server meanwhile.
+    let session = node.session.clone();
+    drop(node);
+    let node = Node::new(&server.url()).await;
     server.cli(&["CONFIG", "RESETSTAT"]);
-    let renewed = node.store.renew(&node.session, &roll).await.unwrap();
+    let renewed = node.store.renew(&session, &roll).await.unwrap();
     let answers = raw.info("stats", "total_net_output_bytes");
     assert_eq!(renewed, leasehold_core::Renewed::Extended { lost: vec![] });
     // Once, the answer was an array of numbers, which the driver reads one by one. It had 1,200

@@ -20,6 +20,7 @@ mod line;
 mod lives;
 mod memory;
 mod outage;
+mod planned;
 mod quarantine;
 mod random;
 mod raw;

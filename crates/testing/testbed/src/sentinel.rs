@@ -121,6 +121,15 @@ impl RedisSentinel {
     /// because it ignores the sentinels.
     #[must_use]
     pub fn begin_planned_failover(&self) -> Redis {
+        let slow = self.add_slow_replica();
+        self.start_planned_failover();
+        until(self, "the promotion", || self.leader_reports("failover-state", "reconf_slaves"));
+        slow
+    }
+
+    /// Adds a replica that is never promoted, and ignores the sentinels.
+    #[must_use]
+    pub fn add_slow_replica(&self) -> Redis {
         let slow = replicating(self.options.clone())
             .config("replicaof", &format!("127.0.0.1 {}", self.servers[0].port()))
             .config("replica-priority", "0")
@@ -128,18 +137,35 @@ impl RedisSentinel {
             .config("rename-command", "REPLICAOF \"\"")
             .start();
         let leader = &self.sentinels[0];
-        let reports = |name, value| has(&leader.cli(&["SENTINEL", "MASTER", GROUP]), name, value);
         leader.cli(&["SENTINEL", "SET", GROUP, "failover-timeout", FAILURE_TIMEOUT_MS]);
         leader.cli(&["SENTINEL", "DEBUG", "SLAVE-RECONF-TIMEOUT", FAILURE_TIMEOUT_MS]);
         // With frequent announcements, the other sentinels would soon undo the promotion.
         self.set_periods("100", "2000");
         until(self, "the leader is connected to both replicas", || {
             let replicas = leader.cli(&["SENTINEL", "REPLICAS", GROUP]);
-            reports("num-slaves", "2") && !replicas.contains("disconnected")
+            self.leader_reports("num-slaves", "2") && !replicas.contains("disconnected")
         });
-        until(self, "the failover starts", || leader.cli(&["SENTINEL", "FAILOVER", GROUP]) == "OK");
-        until(self, "the promotion", || reports("failover-state", "reconf_slaves"));
         slow
+    }
+
+    /// Tells the first sentinel to lead a failover.
+    pub fn start_planned_failover(&self) {
+        let start = || self.sentinel_cli(0, &["SENTINEL", "FAILOVER", GROUP]) == "OK";
+        until(self, "the failover starts", start);
+    }
+
+    /// Waits until the server at `index` is a primary, which the sentinels find out later.
+    pub fn until_promoted(&self, index: usize) {
+        until(self, "the promotion", || self.servers[index].cli(&["ROLE"]).starts_with("master"));
+    }
+
+    /// Waits until the first sentinel names the server at `index` as the primary.
+    pub fn until_named(&self, index: usize) {
+        until(self, "the new primary is named", || self.primary() == index);
+    }
+
+    fn leader_reports(&self, name: &str, value: &str) -> bool {
+        has(&self.sentinel_cli(0, &["SENTINEL", "MASTER", GROUP]), name, value)
     }
 
     /// The URL with only the first sentinel.

@@ -1,4 +1,4 @@
-now = tonumber(renewed)
+now, now_text = tonumber(renewed), renewed
 
 local function renew(claim, waiting)
   if look() then return false end

@@ -26,6 +26,7 @@ local MAX_NUMBER = 9007199254740000 -- Lua cannot represent every integer from 2
 
 local K, M, L, W, H, D = unpack(KEYS, 1, 6)
 local now -- microseconds
+local now_text -- the same in sixteen digits. Formatting a number costs as much as a command.
 
 -- Lets the script write even if the server is out of memory. The server only checks a script's
 -- first write, and only if it may allocate (scriptVerifyOOM in Redis' script.c). Removing a member
@@ -37,15 +38,16 @@ end
 -- Pads to sixteen digits, so that scripts can find a field by position, which is cheaper than a
 -- pattern. That is enough until 2286.
 local function whole(number)
-  return string.format('%016.0f', number)
+  return number == now and now_text or string.format('%016.0f', number)
 end
 
 -- Formats a number as a command's argument. Commands reject whole()'s leading zeros.
 local function int(number)
-  return string.format('%.0f', number)
+  return number == now and now_text or string.format('%.0f', number)
 end
 
 local function micros()
   local time = redis.call('TIME')
+  now_text = time[1] .. string.sub('00000' .. time[2], -6)
   return time[1] * 1000000 + time[2]
 end

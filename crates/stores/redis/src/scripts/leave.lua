@@ -1,9 +1,16 @@
--- KEYS: K M L W H D.  ARGV: claim, preceded by '2- ' if the client knows that its lease is valid.
+-- KEYS: K M L W H D.  ARGV: claim.
 -- Returns 'released', 'withdrawn' or 'gone', wrapped by settled().
---
--- Fast path for an uncontended mutex.
-if not MIRROR and string.sub(redis.call('GET', KEYS[2]) or '', 1, 35) == ARGV[1] then
-  redis.call('DEL', KEYS[2])
-  redis.call('ZREM', KEYS[6], KEYS[1])
-  return 'released'
+now = micros()
+spare_memory()
+local failed = look()
+if failed then return failed end
+local claim, found = ARGV[1], 'gone'
+if holds_mutex(claim) then
+  vacate()
+  found = 'released'
+elseif meta then
+  local entry = standing(claim)
+  if entry then found = entry.fence > 0 and 'released' or 'withdrawn' end
+  drop(claim, entry)
 end
+return settled(found)

@@ -38,8 +38,8 @@ local function read()
   written = tonumber(written)
   if written then
     last = tonumber(greatest)
-    if written == 0 then read_inherited() end
-  elseif (meta or redis.call('EXISTS', L) == 1) and not read_old() then
+    if written == 0 then format_1().read_inherited() end
+  elseif (meta or redis.call('EXISTS', L) == 1) and not format_1().read() then
     local is_newer = tonumber(string.match(text, '^(%d%d?%d?)[-+]? ') or 0) > 2
     return redis.error_reply(is_newer and 'NEWER meta' or 'CORRUPT meta')
   end
@@ -82,7 +82,7 @@ end
 -- Records that the key has no holder left.
 local function vacate()
   hold, limit, units, held, changed = nil, nil, 0, 0, true
-  if inherited then end_inheritance() end
+  if inherited then format_1().end_inheritance() end
 end
 
 -- Removes a live or expired claim from the queue.
@@ -99,7 +99,7 @@ end
 local function look()
   local failed, was_set_back = read()
   if failed then return failed end
-  if needs_inherit then inherit() end
+  if needs_inherit then format_1().inherit() end
   if not limit then return end
   if was_set_back then
     spare_memory()
@@ -174,9 +174,12 @@ end
 -- The lease runs from the claim's last heartbeat rather than from now, so a crashed waiter delays
 -- the others by one ttl instead of two.
 local function grant(claim, entry, old)
-  local fence = old or math.max(now, last + 1, (tonumber(redis.call('ZSCORE', D, '')) or 0) + 1)
+  local fence = old or math.max(now, last + 1)
   last, changed = math.max(last, fence), true
-  redis.call('ZADD', D, 'GT', int(last), '')
+  if redis.call('ZADD', D, 'GT', 'CH', int(last), '') == 0 and not old then
+    fence = tonumber(redis.call('ZADD', D, 'INCR', '1', ''))
+    last = fence
+  end
   if entry.limit == 1 then
     if not entry.is_new then drop(claim, entry) end
     hold = {

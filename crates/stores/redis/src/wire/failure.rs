@@ -20,6 +20,7 @@ pub struct Sign {
     redirect: Option<Redirect>,
     across_slots: bool,
     new_life: bool,
+    superseded: bool,
     forbidden: bool,
 }
 
@@ -116,6 +117,18 @@ where
         let detail = "the server behind the connection was replaced, or has lost its data";
         let sign = Sign { new_life: true, end_of_connection: true, ..Sign::default() };
         Self::new(ErrorKind::Unavailable, detail).with(sign)
+    }
+
+    /// A write went to a primary that the sentinels are replacing.
+    fn superseded() -> Self {
+        let detail = "the sentinels are replacing the primary, which may lose this write. Try again \
+                      in a moment";
+        let sign = Sign { superseded: true, ..Sign::default() };
+        Self::new(ErrorKind::Unavailable, detail).with(sign).outcome_unknown()
+    }
+
+    fn is_superseded(&self) -> bool {
+        self.sign.superseded
     }
 
     /// Marks the failure of a preparatory step, after which the caller's request was not sent.

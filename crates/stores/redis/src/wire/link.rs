@@ -27,7 +27,6 @@ use super::life::{self, LAST_SLOT, Life};
 use super::liveness::{ActivityMonitor, MonitoredStream, Stake};
 use super::role::{Role, RoleCheck};
 use super::settings::Settings;
-use super::sweep::Backlog;
 use super::value::{decode, field};
 use crate::config::{Address, Config, Location};
 
@@ -35,6 +34,17 @@ use crate::config::{Address, Config, Location};
 pub(crate) struct ReportedPrimary {
     pub(crate) epoch: u64,
     pub(crate) server: Member,
+    /// The sentinel leads a failover that has not named its new primary yet.
+    pub(crate) is_being_replaced: bool,
+}
+
+/// The work that a new connection found for its sweeper (`sweep.rs`).
+#[derive(Debug, Default)]
+pub(super) struct Backlog {
+    pub(super) due: Vec<Vec<u8>>,
+    /// Whether the server turned out to be a cluster proxy.
+    pub(super) has_slots: bool,
+    pub(super) is_upgraded: bool,
 }
 
 /// A push message. These are delivered in the order that the server sent them.
@@ -53,7 +63,7 @@ pub(crate) enum PushMessage<'a> {
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Use<'a> {
     /// A handle's requests and its subscriptions to `channels`.
-    Shared { channels: &'a [String], has_holds: bool },
+    Shared { channels: &'a [String], has_holds: bool, epoch: u64 },
     /// Queries to a sentinel, or requests that wait for replicas.
     Auxiliary,
 }
@@ -75,6 +85,8 @@ pub struct Wire {
     pub(super) reading_settings: tokio::sync::Mutex<()>,
     /// Taken by the connection's sweeper.
     pub(super) backlog: Mutex<Option<Backlog>>,
+    /// The epoch in which the sentinels made this server the primary, or 0.
+    pub(super) epoch: u64,
     /// The `share_keys` option.
     pub(super) mirrors: bool,
     pub(super) ends: Option<Ends>,
@@ -142,6 +154,7 @@ impl Wire {
             settings: Mutex::default(),
             reading_settings: tokio::sync::Mutex::default(),
             backlog: Mutex::default(),
+            epoch: if let Use::Shared { epoch, .. } = purpose { epoch } else { 0 },
             mirrors: config.shares_keys,
             ends,
         };
@@ -152,7 +165,7 @@ impl Wire {
     }
 
     async fn set_up(&self, config: &Config, purpose: Use<'_>) -> Result<(), Failure> {
-        let Use::Shared { channels, has_holds } = purpose else { return Ok(()) };
+        let Use::Shared { channels, has_holds, .. } = purpose else { return Ok(()) };
         let preparing = async {
             if config.is_redlock() {
                 self.warn_of_eviction(config).await;
@@ -285,7 +298,8 @@ impl Wire {
         // From the promotion until the other replicas are reconfigured, the sentinel that leads a
         // failover reports the new epoch with the old address.
         let state = field(&response, "failover-state");
-        let server = if matches!(state.as_deref(), Some("reconf_slaves" | "update_config")) {
+        let has_promoted = matches!(state.as_deref(), Some("reconf_slaves" | "update_config"));
+        let server = if has_promoted {
             self.promoted_server(name).await?
         } else {
             let port = number("port").and_then(|port| u16::try_from(port).ok());
@@ -293,7 +307,7 @@ impl Wire {
                 field(&response, "ip").zip(port).ok_or_else(Failure::strange_answer)?;
             Member { host, port }
         };
-        Ok(ReportedPrimary { epoch, server })
+        Ok(ReportedPrimary { epoch, server, is_being_replaced: state.is_some() && !has_promoted })
     }
 
     async fn promoted_server(&self, group: &str) -> Result<Member, Failure> {

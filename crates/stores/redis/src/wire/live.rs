@@ -21,7 +21,7 @@ use super::link::{Use, Wire};
 use super::liveness::Stake;
 use super::pool::{ConnectionPool, PooledConnection};
 use super::reclaim::{ForgottenHold, restore_holds};
-use super::sweep;
+use super::sentinel::SentinelWatch;
 use super::topology::Topology;
 
 /// Receives a connection's pub/sub messages and lifecycle events.
@@ -75,13 +75,16 @@ pub struct Live {
     pub(super) closed: Arc<AtomicBool>,
     /// Cancelled once a replacement connection is working.
     pub(super) replaced: CancellationToken,
-    pub(super) _watches: Vec<AbortOnDropHandle<()>>,
+    /// Cancelled once requests can use the server's first life.
+    pub(super) has_begun: CancellationToken,
+    /// The background tasks, which stop with the connection.
+    pub(super) tasks: Mutex<Vec<AbortOnDropHandle<()>>>,
+    pub(super) sentinels: Option<Arc<SentinelWatch>>,
     pub(super) inbox: Arc<dyn Listener>,
     /// Held while a new life is read and the holds are restored.
     pub(super) meeting: tokio::sync::Mutex<()>,
     /// The slots that a cluster node served when it was last asked, in ascending order.
     pub(super) slots: Mutex<Vec<u16>>,
-    pub(super) sweeper: Mutex<Option<AbortOnDropHandle<()>>>,
     /// Notified when the server is out of memory.
     pub(super) is_full: Arc<Notify>,
 }
@@ -131,7 +134,7 @@ impl Live {
             if let Some(life) = self.wire.life() {
                 return Ok(life);
             }
-            let had_life = self.sweeper.lock().is_some();
+            let had_life = self.has_begun.is_cancelled();
             let life = Arc::new(within(self.config.timeout, self.read_life()).await?);
             let is_new = had_life || life.quarantine().is_some();
             self.begin(Arc::clone(&life)).await?;
@@ -170,17 +173,7 @@ impl Live {
             restore_holds(&self.wire, &life, holds, self.config.timeout).await?;
         }
         *self.wire.life.lock() = Some(life);
-        if !self.config.is_redlock() {
-            self.sweeper.lock().get_or_insert_with(|| {
-                let (backlog, is_full) =
-                    (self.wire.backlog.lock().take(), Arc::clone(&self.is_full));
-                AbortOnDropHandle::new(tokio::spawn(sweep::run(
-                    Arc::downgrade(self),
-                    backlog,
-                    is_full,
-                )))
-            });
-        }
+        self.has_begun.cancel();
         Ok(())
     }
 

@@ -9,6 +9,7 @@ use leasehold_core::{Key, Moment};
 use leasehold_store::error::ErrorKind;
 
 use super::super::config::Config;
+use super::super::confirm::Confirm;
 use super::super::keys;
 use super::failure::{Failure, FailureExt as _};
 use super::link::Wire;
@@ -27,19 +28,6 @@ const ANY_AGE: Duration = Duration::from_hours(24 * 366);
 /// A request follows this many new lives. More suggest that a pooled connection reaches another
 /// server than the shared one.
 const MAX_LIVES: u32 = 3;
-
-/// What a write must survive, in addition to what the `replicas` option requires.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(in super::super) enum Confirm {
-    /// Its owner restores it, or it may be lost.
-    Nothing,
-    /// A freeze waits for a replica if there is one, but succeeds regardless.
-    Freeze,
-    /// A detached lock needs a replica if there is one.
-    Detached,
-    /// A record of work needs a replica if there is one, and otherwise the append-only file.
-    Work,
-}
 
 /// The connection that one request was routed to.
 #[derive(Debug)]
@@ -97,9 +85,14 @@ impl Route {
         !self.live.config.accepts_loss && self.live.config.replicas == 0
     }
 
-    /// Whether a grant with this requirement counts only once a replica has it.
-    pub(in super::super) async fn waits_for(&self, confirm: Confirm) -> Result<bool, Failure> {
-        if confirm == Confirm::Nothing || !self.checks_durability() {
+    /// Whether a grant with this requirement counts only after [`Route::run_confirmed`].
+    pub(in super::super) async fn must_confirm(&self, confirm: Confirm) -> Result<bool, Failure> {
+        Ok(self.live.sentinels.is_some() || self.waits_for(confirm).await?)
+    }
+
+    /// Whether a write with this requirement counts only once a replica has it.
+    async fn waits_for(&self, confirm: Confirm) -> Result<bool, Failure> {
+        if confirm < Confirm::Freeze || !self.checks_durability() {
             return Ok(self.live.config.replicas > 0);
         }
         let max_age = if confirm == Confirm::Work { MAX_AGE_FOR_WORK } else { MAX_AGE_FOR_LOCKS };
@@ -146,7 +139,7 @@ impl Route {
         }
         let mut lives = 0;
         loop {
-            let is_guarded = script.is_guarded() || self.live.config.quarantine.is_some();
+            let is_guarded = script.is_guarded || self.live.config.quarantine.is_some();
             let life = if is_guarded { Some(self.live.life().await?) } else { None };
             let response = wire.run_in(life.as_deref(), script, keys, arguments, || Ok(())).await;
             match (&response, &life) {
@@ -175,7 +168,11 @@ impl Route {
         let Config { replicas, timeout, .. } = self.live.config;
         if !self.waits_for(confirm).await? {
             let response = read(self.run(script, keys, arguments).await?)?;
-            if confirm == Confirm::Work && self.checks_durability() && wrote(&response) {
+            if confirm == Confirm::Nothing || !wrote(&response) {
+                return Ok(response);
+            }
+            self.confirm_primary(confirm).await?;
+            if confirm == Confirm::Work && self.checks_durability() {
                 // The record stays, but the server may have changed since the work was admitted.
                 let settings = self.live.wire.settings(ANY_AGE).await;
                 settings.and_then(|it| it.keeps_work()).map_err(Failure::outcome_unknown)?;
@@ -187,23 +184,32 @@ impl Route {
             let pooled = self.live.borrow_connection().await?;
             let response = read(self.run_on(&pooled.wire, script, keys, arguments).await?)?;
             pooled.served();
+            if !wrote(&response) {
+                pooled.return_to_pool();
+                return Ok(response);
+            }
             let wanted = replicas.max(1);
-            let had = if wrote(&response) {
-                pooled
-                    .wire
-                    .replicated(wanted, timeout / 2)
-                    .await
-                    .map_err(Failure::outcome_unknown)?
-            } else {
-                wanted
-            };
+            let had = pooled.wire.replicated(wanted, timeout / 2).await;
+            let had = had.map_err(Failure::outcome_unknown)?;
             pooled.return_to_pool();
+            self.confirm_primary(confirm).await?;
             if had < wanted {
                 self.excuse_replicas(confirm, had).await.map_err(Failure::outcome_unknown)?;
             }
             Ok(response)
         })
         .await
+    }
+
+    /// Fails if a failover may have started before the write reached the replica that it promotes.
+    /// The old primary notices nothing, and its other replicas still acknowledge the write.
+    async fn confirm_primary(&self, confirm: Confirm) -> Result<(), Failure> {
+        let Some(sentinels) = self.live.sentinels.as_ref() else { return Ok(()) };
+        if confirm != Confirm::Nothing && Box::pin(sentinels.supersede(self.live.wire.epoch)).await
+        {
+            return Err(Failure::superseded());
+        }
+        Ok(())
     }
 
     /// Succeeds if a write is durable enough, although only `had` replicas acknowledged it.

@@ -10,9 +10,9 @@ use ::redis::{Cmd, ToRedisArgs, Value, cmd};
 use futures::future::join_all;
 
 use super::failure::{Failure, FailureExt as _};
-use super::life::{Life, Quarantine};
+use super::life::{Guard, Life, Quarantine};
 use super::link::Wire;
-use super::scripts::{self, Form, Guard, Script};
+use super::scripts::{self, Form, Script};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum EvalBy {

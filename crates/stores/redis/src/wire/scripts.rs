@@ -2,27 +2,15 @@
 
 use std::sync::{LazyLock, OnceLock};
 
-use super::life::{LAST_SLOT, key_of_life};
+use super::life::{Guard, LAST_SLOT, key_of_life};
 
 /// A script, with a lazily built source for each form.
 #[derive(Debug)]
 pub struct Script {
-    /// The part that is safe on a server that has lost data, and so precedes a cheap guard.
-    unguarded: &'static str,
-    guarded: &'static str,
+    body: &'static str,
+    /// Whether it depends on the server's life, even without the `quarantine` option.
+    pub(super) is_guarded: bool,
     forms: [OnceLock<Source>; 16],
-}
-
-/// How a script checks that the server has not lost data or been replaced.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Guard {
-    None,
-    /// `guard.lua` on a single server.
-    Server,
-    /// `guard.lua` on a cluster node, where the life's key is an argument.
-    Node,
-    /// `strict_guard.lua`, for the `quarantine` option.
-    Strict,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -48,85 +36,77 @@ impl Source {
 
 impl Script {
     pub fn new(body: &'static str) -> Self {
-        Self::in_parts("", body)
-    }
-
-    fn in_parts(unguarded: &'static str, guarded: &'static str) -> Self {
-        Self { unguarded, guarded, forms: Default::default() }
-    }
-
-    /// Whether the script depends on the server's life, even without the `quarantine` option.
-    pub(super) const fn is_guarded(&self) -> bool {
-        !self.guarded.is_empty()
+        Self { body, is_guarded: false, forms: Default::default() }
     }
 
     pub(super) fn source(&self, form: Form) -> &Source {
-        const GUARD: &str = include_str!("../scripts/guard.lua");
-        const STRICT: &str = include_str!("../scripts/strict_guard.lua");
+        const GUARD: &str = include_str!("../scripts/server/guard.lua");
+        const STRICT: &str = include_str!("../scripts/server/strict_guard.lua");
         let Form { guard, grants, mirrors } = form;
-        let guard = if self.is_guarded() || guard == Guard::Strict { guard } else { Guard::None };
+        let guard = if self.is_guarded || guard == Guard::Strict { guard } else { Guard::None };
         let index = 4 * guard as usize + 2 * usize::from(grants) + usize::from(mirrors);
         self.forms[index].get_or_init(|| {
-            let (first, guard) = match guard {
-                Guard::None => ("", String::new()),
-                Guard::Server => {
-                    ("", format!("local LIFE = '{}'\n{GUARD}", key_of_life(LAST_SLOT)))
-                }
-                Guard::Node => ("", format!("local LIFE = table.remove(ARGV)\n{GUARD}")),
-                Guard::Strict => (STRICT, String::new()),
+            let guard = match guard {
+                Guard::None => String::new(),
+                Guard::Server => format!("local LIFE = '{}'\n{GUARD}", key_of_life(LAST_SLOT)),
+                Guard::Node => format!("local LIFE = table.remove(ARGV)\n{GUARD}"),
+                Guard::Strict => STRICT.to_owned(),
             };
-            let Self { unguarded, guarded, .. } = self;
-            let constants = format!("local GRANTS, MIRROR = {grants}, {mirrors}");
-            Source::new(format!("{first}{constants}\n{unguarded}{guard}{guarded}"))
+            Source::new(format!("{guard}local GRANTS, MIRROR = {grants}, {mirrors}\n{}", self.body))
         })
     }
 }
 
-/// The files before the semicolon precede the guard.
+/// Joins files into a script. One that can grant a lock or report one as lost is `guarded`.
 macro_rules! script {
-    ($($unguarded:literal),*; $($guarded:literal),*) => {
-        LazyLock::new(|| Script::in_parts(
-            concat!($(include_str!(concat!("../scripts/", $unguarded, ".lua")), "\n"),*),
-            concat!($(include_str!(concat!("../scripts/", $guarded, ".lua")), "\n"),*),
-        ))
+    (guarded $($file:literal),+) => {
+        LazyLock::new(|| Script { is_guarded: true, ..Script::new(script!(@text $($file),+)) })
+    };
+    (@text $($file:literal),+) => {
+        concat!($(include_str!(concat!("../scripts/", $file, ".lua")), "\n"),+)
+    };
+    ($($file:literal),+) => {
+        LazyLock::new(|| Script::new(script!(@text $($file),+)))
     };
 }
 
-/// A script about one or more locks: its fast paths, the shared functions, and the rest. A fast
+/// A script about one or more locks: its fast path, the shared functions, and the rest. The fast
 /// path comes first because defining functions takes time on the server.
 macro_rules! lock_script {
-    ($($unguarded:literal)?; $($fast:literal)?; $($rest:literal),+) => {
-        script!($($unguarded)?; $($fast,)? "common", "state", "inherit", "line", $($rest),+)
+    ($($fast:literal)?; $($rest:literal),+) => {
+        script!(guarded $($fast,)? "common", "state", "inherit", "line", $($rest),+)
     };
 }
 
-pub static ENTER: LazyLock<Script> = lock_script!(; "enter"; "ask", "enter_contended");
-pub static ENTER_ALL: LazyLock<Script> = lock_script!(; "enter_all"; "ask", "enter_all_contended");
-pub static LEAVE: LazyLock<Script> = lock_script!("leave"; ; "leave_contended");
-pub static ENTER_EACH: LazyLock<Script> = script!(; "enter_each");
-pub static LEAVE_EACH: LazyLock<Script> = script!("leave_each";);
-pub static AMEND: LazyLock<Script> = lock_script!(; ; "amend");
-pub static RESERVE: LazyLock<Script> = lock_script!(; ; "reserve");
-pub static BEAT: LazyLock<Script> = lock_script!(; "beat"; "beat_contended");
-pub static REVOKE: LazyLock<Script> = lock_script!(; ; "revoke");
-pub static INSPECT: LazyLock<Script> = lock_script!(; ; "inspect");
-pub static AWAITED: LazyLock<Script> = script!("awaited";);
-pub static READ: LazyLock<Script> = script!("records/read";);
-pub static WRITE: LazyLock<Script> = lock_script!(; ; "records/record", "records/write");
-pub static SEAL: LazyLock<Script> = lock_script!(; ; "records/record", "records/seal");
-pub static SEAL_EACH: LazyLock<Script> = script!("records/seal_each";);
-pub static TAKE: LazyLock<Script> = script!("common", "records/record", "records/take";);
-pub(super) static SWEEP: LazyLock<Script> = lock_script!(; ; "sweep");
-pub(super) static SWEEP_RECORDS: LazyLock<Script> = script!("common", "records/sweep";);
+pub static ENTER: LazyLock<Script> = lock_script!("enter"; "ask", "enter_contended");
+pub static ENTER_ALL: LazyLock<Script> = lock_script!("enter_all"; "ask", "enter_all_contended");
+pub static LEAVE: LazyLock<Script> = lock_script!(; "leave");
+pub static LEAVE_ALONE: LazyLock<Script> = script!("leave_alone");
+pub static ENTER_EACH: LazyLock<Script> = script!(guarded "enter_each");
+pub static LEAVE_EACH: LazyLock<Script> = script!("leave_each");
+pub static AMEND: LazyLock<Script> = lock_script!(; "amend");
+pub static RESERVE: LazyLock<Script> = lock_script!(; "reserve");
+pub static BEAT: LazyLock<Script> = lock_script!("beat"; "beat_contended");
+pub static REVOKE: LazyLock<Script> = lock_script!(; "revoke");
+pub static INSPECT: LazyLock<Script> = lock_script!(; "inspect");
+pub static AWAITED: LazyLock<Script> = script!("awaited");
+pub static READ: LazyLock<Script> = script!("records/read");
+pub static WRITE: LazyLock<Script> = lock_script!(; "records/record", "records/write");
+pub static SEAL: LazyLock<Script> = lock_script!(; "records/record", "records/seal");
+pub static SEAL_ALONE: LazyLock<Script> = script!("records/seal_alone");
+pub static SEAL_EACH: LazyLock<Script> = script!("records/seal_each");
+pub static TAKE: LazyLock<Script> = script!("common", "records/record", "records/take");
+pub(super) static SWEEP: LazyLock<Script> = lock_script!(; "server/sweep");
+pub(super) static SWEEP_RECORDS: LazyLock<Script> = script!("common", "records/sweep");
 
 // The following scripts are rarely needed, so they are not preloaded.
-pub static LEFT: LazyLock<Script> = script!("common", "records/left";);
-pub static SHORTEN: LazyLock<Script> = lock_script!(; ; "shorten");
-pub static TOMBSTONE: LazyLock<Script> = script!("tombstone";);
-pub(super) static RECLAIM: LazyLock<Script> = lock_script!(; ; "reclaim");
-pub(super) static CONVERT: LazyLock<Script> = script!("common", "records/convert";);
-pub(super) static DUE: LazyLock<Script> = script!("due";);
-pub(super) static TURN: LazyLock<Script> = script!("turn";);
+pub static LEFT: LazyLock<Script> = script!("common", "records/left");
+pub static SHORTEN: LazyLock<Script> = lock_script!(; "shorten");
+pub static TOMBSTONE: LazyLock<Script> = script!("tombstone");
+pub(super) static RECLAIM: LazyLock<Script> = lock_script!(; "reclaim");
+pub(super) static CONVERT: LazyLock<Script> = script!("common", "records/convert");
+pub(super) static DUE: LazyLock<Script> = script!("server/due");
+pub(super) static TURN: LazyLock<Script> = script!("server/turn");
 
 /// A no-op script that lists the hashes of [`all`] scripts. It is sent after them, so a server that
 /// knows it has received them too.
@@ -135,11 +115,12 @@ pub(super) fn marker(form: Form) -> Source {
     Source::new(format!("return 1 -- leasehold {}", hashes.join(" ")))
 }
 
-pub fn all() -> [&'static Script; 18] {
+pub fn all() -> [&'static Script; 20] {
     [
         &*ENTER,
         &*ENTER_ALL,
         &*LEAVE,
+        &*LEAVE_ALONE,
         &*ENTER_EACH,
         &*LEAVE_EACH,
         &*AMEND,
@@ -151,6 +132,7 @@ pub fn all() -> [&'static Script; 18] {
         &*READ,
         &*WRITE,
         &*SEAL,
+        &*SEAL_ALONE,
         &*SEAL_EACH,
         &*TAKE,
         &*SWEEP,

@@ -14,12 +14,13 @@ use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::super::config::{Address, Config, Location};
+use super::super::config::{Config, Location};
 use super::failure::{Failure, FailureExt as _};
 use super::link::{PushMessage, Use, Wire};
 use super::live::{Listener, Live};
 use super::pool::ConnectionPool;
-use super::sentinel::SentinelWatch;
+use super::sentinel::{Primary, SentinelWatch};
+use super::sweep;
 
 /// A client with holds to restore does not back off until this many attempts are in flight.
 const MAX_URGENT_ATTEMPTS: usize = 8;
@@ -42,7 +43,7 @@ pub(super) struct Search {
     next_number: AtomicU64,
     /// Whether connecting is taking unusually long.
     silent: AtomicBool,
-    last_primary: Mutex<Option<Address>>,
+    last_primary: Mutex<Option<Primary>>,
     /// The epoch of the last accepted sentinel response.
     epoch: Arc<AtomicU64>,
 }
@@ -105,6 +106,9 @@ impl Search {
         let raced = tokio::time::timeout(limit, self.race(connection)).await;
         let live = raced
             .unwrap_or_else(|_| Err(self.with_address(self.config.login.unanswered(limit))))?;
+        if !self.config.is_redlock() {
+            sweep::start(&live);
+        }
         if let Some(life) = live.wire.life() {
             live.begin(life).await?;
         }
@@ -116,7 +120,7 @@ impl Search {
     pub(super) fn with_address(&self, failure: Failure) -> Failure {
         match &self.config.place {
             Location::Sentinels(_) => match &*self.last_primary.lock() {
-                Some(primary) => failure.of(&format!("the sentinels report {primary}")),
+                Some(primary) => failure.of(&format!("the sentinels report {}", primary.address)),
                 None => failure,
             },
             Location::Node(node) => failure.of(&format!("the cluster node {node}")),
@@ -148,7 +152,7 @@ impl Search {
     /// Returns the primary that the sentinels report. If they are unavailable, returns the last
     /// known primary so that holds are not lost. That server must still identify itself as a
     /// primary.
-    async fn primary(&self, sentinels: &mut SentinelWatch) -> Result<Address, Failure> {
+    async fn primary(&self, sentinels: &SentinelWatch) -> Result<Primary, Failure> {
         match sentinels.primary().await {
             Ok(primary) => {
                 *self.last_primary.lock() = Some(primary.clone());
@@ -165,14 +169,16 @@ impl Search {
         let response_timeout = self.response_timeout().min(self.config.timeout / 2);
         let number = self.next_number.fetch_add(1, Ordering::Relaxed);
         let mut config = self.config.clone();
-        let mut sentinels = match &self.config.place {
+        let sentinels = match &self.config.place {
             Location::Sentinels(each) => {
-                Some(SentinelWatch::new(each.clone(), response_timeout, Arc::clone(&self.epoch)))
+                Some(SentinelWatch::new(each, response_timeout, Arc::clone(&self.epoch)))
             }
             _ => None,
         };
-        if let Some(sentinels) = &mut sentinels {
-            config.place = Location::Primary(self.primary(sentinels).await?);
+        let mut epoch = 0;
+        if let Some(sentinels) = &sentinels {
+            let primary = self.primary(sentinels).await?;
+            (config.place, epoch) = (Location::Primary(primary.address), primary.epoch);
         }
         let channels: Vec<String> = self.inbox.channels().into_iter().collect();
         let subscribed = Arc::new(Mutex::new(HashSet::new()));
@@ -197,7 +203,8 @@ impl Search {
             let end = end.clone();
             move || end.trigger()
         };
-        let purpose = Use::Shared { channels: &channels, has_holds: self.inbox.stake().restores };
+        let purpose =
+            Use::Shared { channels: &channels, has_holds: self.inbox.stake().restores, epoch };
         let began = clock::now();
         let wire = Wire::connect(&config, purpose, heard, ended).await;
         let latency = clock::now().since(began);
@@ -207,11 +214,12 @@ impl Search {
             move || inbox.stake()
         }));
         let mut watches = vec![silent];
-        if let (Location::Primary(primary), Some(sentinels)) = (&config.place, sentinels) {
+        if let (Location::Primary(address), Some(sentinels)) = (&config.place, sentinels.clone()) {
             // After a failover, the old primary may still be running, cut off from the sentinels,
             // and granting the same locks as the new one. This task disconnects from it.
             let poll_interval = self.inbox.stake().poll_interval();
-            watches.push(end.after(sentinels.moved(primary.clone(), poll_interval)));
+            let primary = Primary { address: address.clone(), epoch };
+            watches.push(end.after(sentinels.moved(primary, poll_interval)));
         }
         let replaced = CancellationToken::new();
         Ok(Arc::new(Live {
@@ -223,11 +231,12 @@ impl Search {
             config,
             closed,
             replaced,
-            _watches: watches,
+            has_begun: CancellationToken::new(),
+            tasks: Mutex::new(watches),
+            sentinels,
             inbox: Arc::clone(&self.inbox),
             meeting: tokio::sync::Mutex::default(),
             slots: Mutex::default(),
-            sweeper: Mutex::default(),
             is_full: Arc::default(),
         }))
     }

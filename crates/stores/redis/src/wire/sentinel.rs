@@ -7,7 +7,7 @@
 //! <https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#configuration-epochs>.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -27,43 +27,75 @@ const FAILOVER_CHANNELS: [&str; 2] = ["+switch-master", "+promoted-slave"];
 
 const RETRY_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
+/// The primary, and the epoch in which the sentinels chose it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Primary {
+    pub(super) address: Address,
+    pub(super) epoch: u64,
+}
+
 /// A client's connections to the sentinels, each subscribed to failover announcements.
 #[derive(Debug)]
 pub(super) struct SentinelWatch {
-    sentinels: Sentinels,
+    group: String,
+    each: Vec<Sentinel>,
     response_timeout: Duration,
-    /// Each sentinel's connection is opened lazily.
-    cached: Vec<Option<Wire>>,
     announced: Arc<Notify>,
     /// The last accepted epoch, shared by all of the store handle's connections.
     epoch: Arc<AtomicU64>,
 }
 
+#[derive(Debug)]
+struct Sentinel {
+    config: Config,
+    /// Opened lazily.
+    wire: tokio::sync::Mutex<Option<Arc<Wire>>>,
+    /// Whether the last query failed.
+    is_unreachable: AtomicBool,
+}
+
 impl SentinelWatch {
     pub(super) fn new(
-        sentinels: Sentinels,
+        sentinels: &Sentinels,
         response_timeout: Duration,
         epoch: Arc<AtomicU64>,
-    ) -> Self {
-        let cached = sentinels.each.iter().map(|_| None).collect();
-        Self { sentinels, response_timeout, cached, announced: Arc::default(), epoch }
+    ) -> Arc<Self> {
+        let each = sentinels.each.iter().map(|config| Sentinel {
+            config: config.clone(),
+            wire: tokio::sync::Mutex::default(),
+            is_unreachable: AtomicBool::new(false),
+        });
+        let (group, each) = (sentinels.group.clone(), each.collect());
+        Arc::new(Self { group, each, response_timeout, announced: Arc::default(), epoch })
     }
 
     /// Asks the sentinels for the primary. An unresponsive one delays this by `response_timeout`,
     /// unless a majority responds.
-    pub(super) async fn primary(&mut self) -> Result<Address, Failure> {
-        let epoch = Arc::clone(&self.epoch);
-        newest(&mut self.query_all(), &epoch).await
+    pub(super) async fn primary(&self) -> Result<Primary, Failure> {
+        newest(&mut self.query_all(), &self.epoch).await
+    }
+
+    /// Whether the sentinels are replacing the primary of `epoch`, or have done so. Only the one that
+    /// leads a failover knows of it at first, so this waits for all that are reachable.
+    pub(super) async fn supersede(&self, epoch: u64) -> bool {
+        let reachable = self.each.iter().filter(|it| !it.is_unreachable.load(Ordering::Relaxed));
+        let reports = join_all(reachable.map(|sentinel| self.query(sentinel))).await;
+        reports.into_iter().flatten().any(|reported| {
+            if reported.epoch > epoch {
+                self.announced.notify_one();
+            }
+            reported.epoch > epoch || (reported.epoch == epoch && reported.is_being_replaced)
+        })
     }
 
     /// Resolves when `primary` is no longer the primary. Announcements can be lost with their
     /// connection, so the sentinels are also polled every `poll_interval`.
-    pub(super) async fn moved(mut self, primary: Address, poll_interval: Duration) {
-        let (announced, epoch) = (Arc::clone(&self.announced), Arc::clone(&self.epoch));
+    pub(super) async fn moved(self: Arc<Self>, primary: Primary, poll_interval: Duration) {
+        let (announced, epoch) = (&self.announced, &self.epoch);
         let mut backoff = random::backoff(RETRY_BACKOFF);
         loop {
             let mut queries = self.query_all();
-            let pause = match newest(&mut queries, &epoch).await {
+            let pause = match newest(&mut queries, epoch).await {
                 Ok(now) if now != primary => return,
                 Ok(_) => {
                     backoff.reset();
@@ -92,27 +124,30 @@ impl SentinelWatch {
     }
 
     fn query_all(
-        &mut self,
+        &self,
     ) -> FuturesUnordered<impl Future<Output = Result<ReportedPrimary, Failure>>> {
-        let (group, announced, response_timeout) =
-            (&self.sentinels.group, &self.announced, self.response_timeout);
-        let each = self.sentinels.each.iter().zip(&mut self.cached);
-        let queries = each.map(move |(sentinel, cached)| {
-            within(response_timeout, async move {
-                let wire = match cached.take() {
-                    Some(wire) if !wire.has_ended() && wire.pending_for() < response_timeout => {
-                        wire
-                    }
-                    _ => connect(sentinel, announced).await?,
-                };
-                let wire = cached.insert(wire);
-                // Subscribing again is harmless, and the query works even if subscribing is denied.
-                let subscribing = join_all(FAILOVER_CHANNELS.map(|name| wire.subscribe(name)));
-                let (_, reported) = futures::join!(subscribing, wire.query_primary(group));
-                reported
-            })
-        });
-        queries.collect()
+        self.each.iter().map(|sentinel| self.query(sentinel)).collect()
+    }
+
+    async fn query(&self, sentinel: &Sentinel) -> Result<ReportedPrimary, Failure> {
+        let is_usable =
+            |wire: &Wire| !wire.has_ended() && wire.pending_for() < self.response_timeout;
+        let querying = async {
+            let mut cached = sentinel.wire.lock().await;
+            if let Some(wire) = cached.clone().filter(|wire| is_usable(wire)) {
+                drop(cached);
+                return wire.query_primary(&self.group).await;
+            }
+            let wire = Arc::new(connect(&sentinel.config, &self.announced).await?);
+            // The query works even if subscribing is denied.
+            let subscribing = join_all(FAILOVER_CHANNELS.map(|name| wire.subscribe(name)));
+            let (_, reported) = futures::join!(subscribing, wire.query_primary(&self.group));
+            *cached = Some(wire);
+            reported
+        };
+        let reported = within(self.response_timeout, querying).await;
+        sentinel.is_unreachable.store(reported.is_err(), Ordering::Relaxed);
+        reported
     }
 }
 
@@ -134,7 +169,7 @@ async fn connect(sentinel: &Config, announced: &Arc<Notify>) -> Result<Wire, Fai
 async fn newest(
     queries: &mut FuturesUnordered<impl Future<Output = Result<ReportedPrimary, Failure>>>,
     epoch: &AtomicU64,
-) -> Result<Address, Failure> {
+) -> Result<Primary, Failure> {
     let (sentinels, last) = (queries.len(), epoch.load(Ordering::Relaxed));
     let (mut newest, mut responses, mut failures) = (None::<ReportedPrimary>, 0, Vec::new());
     while (responses < majority(sentinels)
@@ -160,7 +195,7 @@ async fn newest(
             // Do not overwrite a newer epoch from another connection.
             let _ =
                 epoch.compare_exchange(last, reported.epoch, Ordering::Relaxed, Ordering::Relaxed);
-            Ok(Address::Tcp(reported.server))
+            Ok(Primary { address: Address::Tcp(reported.server), epoch: reported.epoch })
         }
         (None, Some(failure)) => Err(failure.of("no sentinel could identify the primary")),
         (None, None) => Err(Failure::new(ErrorKind::Invalid, "the URL lists no sentinel")),
@@ -180,12 +215,14 @@ mod tests {
     async fn a_minority_does_not_lead_back_to_an_old_primary() {
         let last = AtomicU64::new(0);
         let server = |port| Member { host: "localhost".to_owned(), port };
-        let reported = |epoch, port| Ok(ReportedPrimary { epoch, server: server(port) });
+        let reported = |epoch, port| {
+            Ok(ReportedPrimary { epoch, server: server(port), is_being_replaced: false })
+        };
         let away = || Err(Failure::unanswered(Duration::ZERO));
         let query_all = async |responses: [Result<ReportedPrimary, Failure>; 3]| {
             let responses = responses.map(std::future::ready);
             let mut queries: FuturesUnordered<_> = responses.into_iter().collect();
-            newest(&mut queries, &last).await.ok()
+            newest(&mut queries, &last).await.ok().map(|primary| primary.address)
         };
         let [old, new] = [1, 2].map(|port| Some(Address::Tcp(server(port))));
         assert_eq!(query_all([reported(7, 1), reported(8, 2), away()]).await, new);
@@ -214,7 +251,7 @@ mod tests {
         let servers = RedisSentinel::start(&TestRedis::options());
         let config = Config::parse(&format!("{}?timeout=10m", servers.url())).unwrap();
         let Location::Sentinels(sentinels) = config.place else { panic!("{}", servers.url()) };
-        let mut watch = SentinelWatch::new(sentinels, config.timeout, Arc::default());
+        let watch = SentinelWatch::new(&sentinels, config.timeout, Arc::default());
         let connections = || servers.counted("total_connections_received");
         let before = connections();
         for _ in 0..ROUNDS {

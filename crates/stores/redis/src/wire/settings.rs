@@ -1,45 +1,35 @@
 //! The server settings that decide what it may be used for: eviction, replicas and the append-only
 //! file.
 
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
-use std::time::Duration;
-
-use ::redis::cmd;
-use futures::future::try_join_all;
 use leasehold_core::Moment;
 use leasehold_store::clock;
 use leasehold_store::error::ErrorKind;
 
-use super::super::config::Config;
-use super::failure::{Failure, FailureExt as _};
-use super::link::Wire;
-use super::value::{decode, fact};
-
-const SCRIPT: &str = include_str!("../scripts/settings.lua");
+use super::failure::Failure;
+use super::value::fact;
 
 const REMEDIES: &str = "Set `appendonly yes` on the server, or add `?durability=none` to the URL to \
                         accept that completed work may run again after a crash";
 
 #[derive(Debug)]
 pub(super) struct Settings {
-    read_at: Moment,
+    pub(super) read_at: Moment,
     /// Sections of `INFO`. Empty if the user may not run it.
-    info: String,
+    pub(super) info: String,
     /// The replicas that can acknowledge a write.
-    replicas: usize,
-    may_wait: bool,
+    pub(super) replicas: usize,
+    pub(super) may_wait: bool,
 }
 
 impl Settings {
-    fn new(info: String) -> Self {
+    pub(super) fn new(info: String) -> Self {
         let is_online = |line: &&str| line.starts_with("slave") && line.contains("state=online");
         let replicas = info.lines().filter(is_online).count();
         Self { read_at: clock::now(), info, replicas, may_wait: true }
     }
 
     /// Returns the eviction policy, unless the server never evicts or does not say.
-    fn eviction(&self) -> Option<&str> {
+    pub(super) fn eviction(&self) -> Option<&str> {
         // A managed service may hide its limit, so only an explicit zero means that there is none.
         let is_limited = fact(&self.info, "maxmemory") != Some("0");
         fact(&self.info, "maxmemory_policy").filter(|policy| *policy != "noeviction" && is_limited)
@@ -92,74 +82,6 @@ impl Settings {
             (ErrorKind::Unsupported, why)
         };
         Err(Failure::new(kind, format!("{why}. {REMEDIES}")))
-    }
-}
-
-impl Wire {
-    /// Returns the server's settings, as they were at most `max_age` ago.
-    pub(super) async fn settings(&self, max_age: Duration) -> Result<Arc<Settings>, Failure> {
-        let since = clock::now();
-        let recent = || {
-            let is_recent = |known: &Arc<Settings>| known.read_at + max_age >= since;
-            self.settings.lock().clone().filter(is_recent)
-        };
-        if let Some(known) = recent() {
-            return Ok(known);
-        }
-        // Boxed to keep the futures of requests small.
-        Box::pin(async {
-            let _turn = self.reading_settings.lock().await;
-            if let Some(known) = recent() {
-                return Ok(known);
-            }
-            // This writes nothing, so the caller's request has had no effect so far.
-            let read = Arc::new(self.read_settings().await.map_err(Failure::without_effect)?);
-            *self.settings.lock() = Some(Arc::clone(&read));
-            Ok(read)
-        })
-        .await
-    }
-
-    async fn read_settings(&self) -> Result<Settings, Failure> {
-        let may_ask = self.settings.lock().as_ref().is_some_and(|known| !known.info.is_empty());
-        let scripted = if may_ask {
-            None
-        } else {
-            self.send_optional(cmd("EVAL").arg(SCRIPT).arg(0).take()).await?
-        };
-        let sections = match scripted {
-            Some(all) => vec![Some(all)],
-            // Some managed services allow `INFO`, but not in a script.
-            None => {
-                let read = |section| self.send_optional(cmd("INFO").arg(section).take());
-                try_join_all(["memory", "persistence", "replication"].map(read)).await?
-            }
-        };
-        let info = sections.into_iter().flatten().map(decode::<String>);
-        let mut settings = Settings::new(info.collect::<Result<_, _>>()?);
-        if settings.replicas > 0 {
-            // Waiting for no replica returns immediately.
-            let waited = self.send_optional(cmd("WAIT").arg(0).arg(1).take()).await?;
-            settings.may_wait = waited.is_some();
-        }
-        Ok(settings)
-    }
-
-    /// Warns once per store if the server may evict Redlock's keys, which all have a TTL. A failure
-    /// only skips the warning.
-    pub(super) async fn warn_of_eviction(&self, config: &Config) -> Option<()> {
-        if config.warned_of_eviction.load(Ordering::Relaxed) {
-            return None;
-        }
-        let settings = self.settings(Duration::ZERO).await.ok()?;
-        let policy = settings.eviction()?.escape_debug();
-        (!config.warned_of_eviction.swap(true, Ordering::Relaxed)).then(|| {
-            tracing::warn!(
-                store = %config,
-                "Redis evicts keys when its memory is full (maxmemory-policy {policy}), and evicting \
-                 a lock lets two clients hold it. Set maxmemory-policy to noeviction"
-            );
-        })
     }
 }
 

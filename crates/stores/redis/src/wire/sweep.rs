@@ -11,11 +11,11 @@ use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use leasehold_core::Key;
 use leasehold_core::slot::SLOTS;
 use leasehold_store::random;
-use tokio::sync::Notify;
+use tokio_util::task::AbortOnDropHandle;
 
 use super::super::keys;
 use super::failure::{Failure, FailureExt as _, within};
-use super::link::Wire;
+use super::link::{Backlog, Wire};
 use super::live::Live;
 use super::route::Route;
 use super::value::decode;
@@ -32,15 +32,6 @@ const SLOTS_PER_SCRIPT: usize = 256;
 const MAX_DUE: usize = 128;
 
 const MAX_CONCURRENT_SCRIPTS: usize = 16;
-
-/// The work that a new connection found for [`run`].
-#[derive(Debug, Default)]
-pub(super) struct Backlog {
-    due: Vec<Vec<u8>>,
-    /// Whether the server turned out to be a cluster proxy.
-    has_slots: bool,
-    is_upgraded: bool,
-}
 
 impl Wire {
     /// Only reads, so that it can share a round trip with the rest of a connection's setup.
@@ -60,9 +51,20 @@ impl Wire {
     }
 }
 
-/// Sweeps until the connection is dropped. `is_full` is notified if the server is out of memory.
-pub(super) async fn run(live: Weak<Live>, backlog: Option<Backlog>, is_full: Arc<Notify>) {
+/// Sweeps from when the server's life is known until the connection is dropped.
+pub(super) fn start(live: &Arc<Live>) {
+    let (weak, has_begun) = (Arc::downgrade(live), live.has_begun.clone());
+    let task = tokio::spawn(async move {
+        has_begun.cancelled().await;
+        run(weak).await;
+    });
+    live.tasks.lock().push(AbortOnDropHandle::new(task));
+}
+
+async fn run(live: Weak<Live>) {
     let Some(route) = live.upgrade().map(Route::to) else { return };
+    let (backlog, is_full) =
+        (route.live.wire.backlog.lock().take(), Arc::clone(&route.live.is_full));
     let mut sweeper = Sweeper { has_slots: route.live.wire.is_cluster_node(), is_upgraded: false };
     log(sweeper.begin(&route, backlog).await);
     drop(route);

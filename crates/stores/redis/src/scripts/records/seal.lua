@@ -1,5 +1,5 @@
 -- KEYS: K M L W H D, then R and V as in record.lua.
--- ARGV: the data, how many milliseconds to keep it, a mutex's claim as in leave.lua.
+-- ARGV: the data, how many milliseconds to keep it, a mutex's claim, optionally after '2- '.
 -- Writes R and releases the hold. V is not created, because there may be millions of such keys.
 -- Returns 'sealed' or 'gone', wrapped by settled().
 local R, V = KEYS[7], KEYS[8]

@@ -1,5 +1,4 @@
--- The fast path of seal.lua for a batch of independent mutexes: the queue is empty, and the key has
--- neither R nor V.
+-- seal_alone.lua for a batch of independent mutexes.
 -- KEYS: all K, all M, all V, all R, then all D.
 -- ARGV: the three arguments of seal.lua for each claim.
 -- Returns a string with 1 for each sealed claim and 0 for the others.

@@ -1,5 +1,6 @@
--- KEYS: the server's life, and its last promotion.
--- ARGV: the quarantine's length in milliseconds; 'brief' or 'strict'; then 'read', or one of:
+-- KEYS: the server's life, its last promotion, and its last epoch.
+-- ARGV: the quarantine's length in milliseconds; 'brief' or 'strict'; the epoch in which the sentinels
+-- made this server the primary, or 0; then 'read', or one of:
 --   'local' if no other process can have served this client's address since this process started
 --   'extend' to prolong a brief quarantine, because the client has more holds to restore
 --   'replace', a life and a new name, from a client that may not run INFO (life.rs)
@@ -9,10 +10,11 @@
 -- The life is "process began length": the server's run_id, the time of its first client, and the
 -- longest quarantine that a client requested. An extended quarantine's end may follow. A new life
 -- starts if the run_id differs, or if the process has been a replica in the meantime and so lost the
--- grants that its primary lacked.
+-- grants that its primary lacked. It also starts with a new epoch, because the sentinels can return to
+-- an old primary before they have made it a replica.
 --
 -- The replication id changes with every restart and promotion, and on some harmless occasions.
-local is_brief, action = ARGV[2] == 'brief', ARGV[3]
+local is_brief, epoch, action = ARGV[2] == 'brief', tonumber(ARGV[3]), ARGV[4]
 
 local function info(section)
   if not is_brief then return redis.call('INFO', section) end
@@ -39,23 +41,26 @@ if process then
   -- The replication id before the last promotion. It is zero if there was none, and is reset later.
   promotion = string.match(replication, 'master_replid2:0*([1-9a-f]%x*)') or '0'
   is_new = known ~= process or seen and promotion ~= '0' and promotion ~= seen
-elseif action == 'replace' and life == ARGV[4] then
-  process, is_new = ARGV[5], true
+elseif action == 'replace' and life == ARGV[5] then
+  process, is_new = ARGV[6], true
 elseif known then
   process = known
 else
   return {0, 0, 0, '', '', life}
 end
+local last_epoch = tonumber(redis.call('GET', KEYS[3]) or 0)
+is_new = is_new or epoch > last_epoch
 -- A start in the future means that the clock was set back, so the elapsed time is unknown.
 if is_new or began > now then began, extended = now, nil end
 local ends = math.min(extended or began + length, now + length)
 if action == 'extend' and ends > now then ends, extended = now + length, now + length end
 local new = string.format(extended and '%s %.0f %.0f %.0f' or '%s %.0f %.0f', process, began, length, ends)
-if new ~= life or promotion ~= seen then
+if is_new or new ~= life or promotion ~= seen then
   -- An out-of-memory server only checks a script's first write, and this one allocates nothing.
   redis.call('DEL', KEYS[1])
   redis.call('SET', KEYS[1], new)
   redis.call('SET', KEYS[2], promotion)
+  if is_new and epoch ~= last_epoch then redis.call('SET', KEYS[3], ARGV[3]) end
 end
 
 -- Whether this process has kept every write since it started.
