@@ -50,6 +50,8 @@ test("no error repeats a secret", () => {
     "http://u:s3/cret@h": null,
     "http://u:s3cret@h": null,
     "http://u:1/s3cret@h": null,
+    "http://h?prefix=s3cret": null,
+    "https://h?ca=/c?prefix=s3cret": null,
   };
   for (const [address, token] of Object.entries(make)) {
     assert.throws(() => new Client(address, { token }), (error) => {

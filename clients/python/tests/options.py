@@ -15,7 +15,8 @@ from tests.site import Meddling, SiteTest, gateway_only, program
 
 class OptionsTest(SiteTest):
     def test_no_error_repeats_a_secret(self):
-        addresses = ("http://u:s3/cret@h", "http://u:s3cret@h", "http://u:1/s3cret@h")
+        addresses = ["http://u:s3/cret@h", "http://u:s3cret@h", "http://u:1/s3cret@h"]
+        addresses += ["http://h?prefix=s3cret", "https://h?ca=/c?prefix=s3", "http://h#s3cret"]
         for address, token in (("http://h", "s3cret\n"), *((each, None) for each in addresses)):
             with self.assertRaises(ValueError) as caught:
                 Client(address, token=token)

@@ -33,6 +33,26 @@ pub async fn dial_with_ends(
     port: u16,
     tls: Option<&Tls>,
 ) -> Result<(Box<dyn Stream>, Option<Ends>), Failure> {
+    dial_verifying(host, port, tls.map(|tls| (tls, Verification::Full))).await
+}
+
+/// What a client checks in the server's certificate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Verification {
+    /// The issuer, the dates and the host name.
+    Full,
+    /// The issuer and the dates.
+    AnyName,
+    /// Nothing, which only protects against passive eavesdropping.
+    Nothing,
+}
+
+/// Like [`dial_with_ends`], for a store whose URL can relax the verification.
+pub async fn dial_verifying(
+    host: &str,
+    port: u16,
+    tls: Option<(&Tls, Verification)>,
+) -> Result<(Box<dyn Stream>, Option<Ends>), Failure> {
     let stream = reach::tcp(host, port).await.map_err(unreachable)?;
     let ends = stream.local_addr().ok().zip(stream.peer_addr().ok());
     match tls {
@@ -44,7 +64,7 @@ pub async fn dial_with_ends(
 async fn tls_handshake(
     stream: TcpStream,
     host: &str,
-    tls: &Tls,
+    (tls, verification): (&Tls, Verification),
 ) -> Result<Box<dyn Stream>, Failure> {
     let name = url::without_zone(host).to_owned();
     let name = ServerName::try_from(name).map_err(|error| {
@@ -52,7 +72,12 @@ async fn tls_handshake(
         Failure::new(ErrorKind::Invalid, detail).because(error)
     })?;
     let provider = tls::provider();
-    let verifier = tls::verifier(tls.ca.as_deref(), "ca", &provider)?;
+    let authorities = || tls::verifier(tls.ca.as_deref(), "ca", &provider);
+    let verifier = match verification {
+        Verification::Full => authorities()?,
+        Verification::AnyName => tls::any_name(authorities()?),
+        Verification::Nothing => tls::any_server(),
+    };
     let config = tls::client(provider, verifier, tls.identity.as_ref())?;
     let stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await;
     Ok(Box::new(stream.map_err(handshake_failure)?))

@@ -37,6 +37,8 @@ pub mod pace;
 pub mod reach;
 #[doc(hidden)]
 pub mod text;
+#[doc(hidden)]
+pub mod typos;
 
 pub use descriptor::{CredentialsOpener, Descriptor, Opener};
 pub use error::{Effect, Error, ErrorKind, Result};

@@ -21,6 +21,7 @@ pub use self::percent::{encode, encode_path};
 pub use super::text::invalid;
 use super::text::{is_rest_of_password, line};
 use crate::error::Result;
+use crate::typos::{self, plain_name};
 
 const ENCODE: &str = "Make sure to percent-encode the password: `/` is %2F and `?` is %3F (and \
                       `@` in a path is %40)";
@@ -50,11 +51,12 @@ impl<'a> StoreUrl<'a> {
     pub fn parse(text: &'a str) -> Result<Self> {
         let text = line(text)?;
         // A socket URL has no host, so the double slash is optional.
-        let socket = text
-            .strip_prefix("redis+unix:")
-            .filter(|path| path.starts_with('/') && !path.starts_with("//"));
+        let socket = text.split_once(':').filter(|(scheme, path)| {
+            (scheme.ends_with("unix") || scheme.ends_with("socket"))
+                && path.starts_with('/')
+                && !path.starts_with("//")
+        });
         let (scheme, rest) = socket
-            .map(|path| ("redis+unix", path))
             .or_else(|| text.split_once("://"))
             .ok_or_else(|| invalid("expected a store URL of the form SCHEME://HOST"))?;
         let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
@@ -67,6 +69,7 @@ impl<'a> StoreUrl<'a> {
         if hosts.contains('#') || path.contains('#') {
             return Err(invalid("a store URL cannot have a `#` fragment. Write `#` as %23"));
         }
+        typos::check_path(path)?;
         let (user, password) = login.split_once(':').unwrap_or((login, ""));
         let some = |text: String| Some(text).filter(|text| !text.is_empty());
         Ok(Self {
@@ -121,8 +124,7 @@ impl<'a> StoreUrl<'a> {
         known: &[&'static str],
         unlisted: &[&'static str],
     ) -> Result<Options> {
-        let plain = |name: &str| name.to_ascii_lowercase().replace(['_', '-'], "");
-        self.options_by(known, unlisted, |ours, given| plain(ours) == plain(given))
+        self.options_by(known, unlisted, |ours, given| plain_name(ours) == plain_name(given))
     }
 
     fn options_by(
@@ -148,28 +150,30 @@ impl<'a> StoreUrl<'a> {
                          prefix{hint}"
                     ))
                 })?;
+            typos::check_option(name, value, known, unlisted)?;
             options.add(name, decode(name, value)?)?;
         }
         Ok(options)
     }
 }
 
-/// Returns whether the URL contains a password. An unparsable URL is assumed to have one if it
-/// contains `@` or `password=`.
+/// Returns whether the URL contains a password, even in an option that is misplaced or that no
+/// store accepts. An unparsable URL is assumed to have one if it contains `@`.
 #[must_use]
 pub fn has_password(text: &str) -> bool {
-    let is_secret = |name: &str| {
-        let name = name.to_ascii_lowercase().replace(['_', '-'], "");
-        name.contains("password") && !name.ends_with("file")
+    let is_secret = |(name, _): (&str, &str)| {
+        let name = plain_name(name);
+        (name.contains("password") || name.contains("secret")) && !name.ends_with("file")
+            || ["pass", "passwd", "pwd", "auth"].contains(&&*name)
     };
-    let secret = |pair: &str| pair.split('=').next().is_some_and(is_secret);
-    match StoreUrl::parse(text) {
-        Ok(url) => url.password.is_some() || url.query.split('&').any(secret),
-        Err(_) => {
-            (text.contains("://") || text.contains("+unix:"))
-                && (text.contains('@') || text.contains("password="))
-        }
-    }
+    let mut options = text.split(['?', '&', ';', ',']).skip(1).filter_map(|it| it.split_once('='));
+    let is_url = ["://", "unix:", "socket:", "jdbc:"].iter().any(|mark| text.contains(mark));
+    is_url
+        && (options.any(is_secret)
+            || match StoreUrl::parse(text) {
+                Ok(url) => url.password.is_some(),
+                Err(_) => text.contains('@') || text.contains("password="),
+            })
 }
 
 /// Formats a store URL up to its servers, without the password: `etcd://me@a:1,b:2`.

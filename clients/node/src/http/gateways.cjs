@@ -20,6 +20,8 @@ const FINAL_STATUSES = [409, 410, 422, 429, 501];
 const PROXY_OUTAGE_STATUSES = [302, 307, 404, 408, 421, 429];
 /** Errors that mean the request changed nothing, except perhaps a queue position. */
 const NO_EFFECT_PROBLEMS = ["closing", "overloaded"];
+/** An address that is inherited from the CLI may have its file options, which select no locks. */
+const CLI_OPTIONS = /^(\?((ca|cert|key|credentials_file)=[^?;&#]*(&|$))*)?$/;
 
 /** @param {string} kind @param {string} key @param {string} [verb] */
 const pathOf = (kind, key, verb) => `${kind}/${encodeURIComponent(key)}${verb ? `/${verb}` : ""}`;
@@ -63,6 +65,10 @@ class Gateways {
    */
   constructor(addresses, token, tls, responseTimeout) {
     const urls = addresses.map(parseAddress);
+    if (urls.some(({ search, hash }) => !CLI_OPTIONS.test(search + hash))) {
+      throw new TypeError("a gateway address cannot have options or a fragment. Remove them, and " +
+        "set options such as `prefix` in the gateway's own store URL.");
+    }
     if (urls.length === 0) throw new TypeError("at least one gateway address is required");
     if (token !== null && !/^[ -~]*$/.test(token)) {
       throw new TypeError("the token contains a line break or another invalid character");

@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import math
 import os
+import re
 import socket
 import urllib.parse
 from typing import TYPE_CHECKING, Any
@@ -62,6 +63,8 @@ POOL_PATHS = (ACQUIRE_ANY, LOCK_PATHS[1])
 #: Waiters with only these fields may queue inside this process. Others must reach the store
 #: immediately, because with `newest` or `sequence` they have to supersede older waiters.
 QUEUEABLE_FIELDS = {"note", "shared", "slots", "stored_slots", "units"}
+#: An address that is inherited from the CLI may have its file options, which select no locks.
+PLAIN_ADDRESS = re.compile(r"[^?#]*(\?((ca|cert|key|credentials_file)=[^?;&#]*(&|$))*)?")
 
 
 def checked_tls(
@@ -72,6 +75,11 @@ def checked_tls(
         message = "invalid gateway address. Use the form http://127.0.0.1:7600, without a password"
         store = "A store URL, such as redis://localhost, cannot be combined with other addresses."
         raise ValueError(f"{message}. {store}")
+    if not all(PLAIN_ADDRESS.fullmatch(address) for address in addresses):
+        raise ValueError(
+            "a gateway address cannot have options or a fragment. Remove them, and set options "
+            "such as `prefix` in the gateway's own store URL."
+        )
     if token is not None and not (token.isascii() and token.isprintable()):
         raise ValueError("the token must be printable ASCII. Check for a trailing newline.")
     secure = [urllib.parse.urlsplit(address).scheme == "https" for address in addresses]

@@ -80,7 +80,11 @@ fn parse_one(url: &str, provider: Option<&CredentialsProvider>) -> Result<Vec<Ad
         )));
     }
     let mut options = url.options(&OPTIONS).map_err(|_| {
-        invalid(format!("a gateway address only supports the options {}", OPTIONS.join(", ")))
+        invalid(format!(
+            "a gateway address only supports the options {}. Set each at most once, and separate \
+             them with `&`",
+            OPTIONS.join(", ")
+        ))
     })?;
     let tls = options.tls()?;
     let mut login = Authenticator::of_url(None, None, &mut options, provider)?;
@@ -151,6 +155,8 @@ mod tests {
             "https://a?prefix=secret",
             "http://a?ca=secret",
             "https://a,redis://secret",
+            "https://a?ca=/secret?cert=/c",
+            "https://a/${secret}",
             "https://",
         ] {
             let error = format!("{:?}", parse(url, None).unwrap_err());

@@ -46,9 +46,6 @@ pub(super) fn for_unknown_option(
         None if is_among("user username password") => {
             "Credentials go before the host: USER:PASSWORD@HOST".to_owned()
         }
-        None if is_among("db database") && scheme.starts_with("red") => {
-            "The database goes after the host: HOST/2".to_owned()
-        }
         None => format!("Did you mean `{}`?", nearest(name, known())?),
     })
 }

@@ -1,7 +1,7 @@
 //! Connection settings, parsed from the store URL and libpq's environment variables.
 
 mod host;
-mod libpq;
+mod options;
 mod parameters;
 pub(super) mod passfile;
 
@@ -26,14 +26,18 @@ pub(super) const SCHEMA_OPTION_HINT: &str = "In this store's URL, `schema` selec
                                      leasehold's own tables, not your application's schema. \
                                      Remove `schema`";
 
-/// Other accepted URL schemes, from libpq, Django's `dj-database-url` and SQLAlchemy.
+const JDBC_SCHEME: &str = "jdbc:postgresql";
+
+/// Other accepted URL schemes, from libpq, JDBC, Django's `dj-database-url` and SQLAlchemy.
 pub(super) const ALIASES: &[&str] = &[
     "postgresql",
+    JDBC_SCHEME,
     "postgis",
     "pgsql",
     "postgresql+asyncpg",
     "postgresql+pg8000",
     "postgresql+psycopg",
+    "postgresql+psycopg_async",
     "postgresql+psycopg2",
     "postgresql+psycopg2cffi",
 ];
@@ -107,11 +111,12 @@ const SYSTEM_ROOTS: &str = "system";
 
 impl TlsMode {
     fn read(text: &str) -> Option<Self> {
-        Some(match text {
+        Some(match &*text.to_ascii_lowercase() {
             "disable" => Self::Disable,
             "allow" => Self::Allow,
             "prefer" => Self::Prefer,
-            "require" => Self::Require,
+            // node-postgres calls it `no-verify`.
+            "require" | "no-verify" => Self::Require,
             "verify-ca" => Self::VerifyCa,
             "verify-full" => Self::VerifyFull,
             _ => return None,

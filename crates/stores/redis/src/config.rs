@@ -1,5 +1,7 @@
 //! Parses Redis URLs and their options.
 
+mod foreign;
+
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
@@ -9,10 +11,13 @@ use std::time::Duration;
 
 use leasehold_core::Timing;
 use leasehold_store::credentials::{Authenticator, CredentialsProvider};
+use leasehold_store::dial::Verification;
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::tls::Tls;
 use leasehold_store::url::{self, Member, Options, StoreUrl, invalid};
 use secrecy::SecretString;
+
+pub use self::foreign::read_options;
 
 const PORT: u16 = 6379;
 const SENTINEL_PORT: u16 = 26379;
@@ -46,7 +51,6 @@ const CLUSTER_OPTIONS: &[&str] = &[
     "password_file",
     "credentials_file",
 ];
-/// A Unix socket URL has no room for credentials, so it takes them as options.
 const SOCKET_OPTIONS: &[&str] = &[
     "timeout",
     "replicas",
@@ -76,30 +80,6 @@ const SENTINEL_OPTIONS: &[&str] = &[
     "sentinel_password_file",
 ];
 
-/// redis-py options that do not apply here. The store has its own timeouts, and always verifies the
-/// certificate's host name.
-const IGNORED_OPTIONS: &[&str] = &[
-    "client_name",
-    "decode_responses",
-    "encoding",
-    "encoding_errors",
-    "health_check_interval",
-    "lib_name",
-    "lib_version",
-    "max_connections",
-    "protocol",
-    "retry_on_error",
-    "retry_on_timeout",
-    "socket_connect_timeout",
-    "socket_keepalive",
-    "socket_read_size",
-    "socket_timeout",
-    "ssl_check_hostname",
-];
-/// redis-py's TLS file options, each paired with our name for it.
-const TLS_FILES: [(&str, &str); 3] =
-    [("ssl_ca_certs", "ca"), ("ssl_certfile", "cert"), ("ssl_keyfile", "key")];
-
 /// A Redis server's location and connection settings.
 #[derive(Clone)]
 pub struct Config {
@@ -108,7 +88,7 @@ pub struct Config {
     pub(super) secure: Option<&'static str>,
     pub place: Location,
     /// If the sentinels use TLS, so do the servers that they report.
-    pub(super) tls: Option<Tls>,
+    pub(super) tls: Option<(Tls, Verification)>,
     pub login: Authenticator,
     pub database: u32,
     /// The request timeout, including the time to connect.
@@ -165,12 +145,14 @@ impl Config {
 
     /// Like [`Config::parse`], but can take the credentials from a provider.
     pub fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
-        let url = StoreUrl::parse(text)?.secure_as("rediss");
+        let url = &mut StoreUrl::parse(text)?.secure_as("rediss");
         match url.scheme {
-            "redis" | "rediss" => Self::of_server(&url, provider),
-            "redis+unix" => Self::of_socket(&url, provider),
-            "redis+sentinel" | "rediss+sentinel" => Self::of_sentinels(&url, provider),
-            "redis+cluster" | "rediss+cluster" => Self::of_cluster(&url, provider),
+            "redis" | "rediss" => Self::of_server(url, provider),
+            "redis+unix" | "redis+socket" | "redis-socket" | "unix" => {
+                Self::of_socket(url, provider)
+            }
+            "redis+sentinel" | "rediss+sentinel" => Self::of_sentinels(url, provider),
+            "redis+cluster" | "rediss+cluster" => Self::of_cluster(url, provider),
             _ => Err(invalid(
                 "a Redis URL must start with redis:, rediss:, redis+unix:, redis+sentinel:, \
                  rediss+sentinel:, redis+cluster: or rediss+cluster:",
@@ -178,9 +160,9 @@ impl Config {
         }
     }
 
-    fn of_server(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
-        let mut servers =
-            Self::each(url, PORT, &url.path, &mut read_options(url, SERVER_OPTIONS)?, provider)?;
+    fn of_server(url: &mut StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
+        let mut options = read_options(url, SERVER_OPTIONS)?;
+        let mut servers = Self::each(url, PORT, &url.path, &mut options, provider)?;
         match (servers.pop(), servers.is_empty()) {
             (Some(server), true) => Ok(server),
             _ => Err(invalid(
@@ -190,11 +172,12 @@ impl Config {
         }
     }
 
-    fn of_socket(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
-        if !url.hosts.is_empty() || url.user.is_some() || url.password.is_some() {
+    fn of_socket(url: &mut StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
+        url.scheme = "redis+unix";
+        if !url.hosts.is_empty() {
             return Err(invalid(
-                "a redis+unix: URL takes only a path, as in redis+unix:///run/redis.sock. Pass \
-                 `user` and `password` as options",
+                "a redis+unix: URL takes only a path, as in redis+unix:///run/redis.sock. Remove \
+                 the host",
             ));
         }
         if url.path.len() < 2 {
@@ -203,7 +186,7 @@ impl Config {
             ));
         }
         let mut options = read_options(url, SOCKET_OPTIONS)?;
-        let login = login(&mut options, "user", "password");
+        let login = (url.user.clone(), url.password.clone());
         let database = options.number("db", 0..=u32::MAX)?.unwrap_or(0);
         leasehold_system::net::check_unix_sockets().map_err(invalid)?;
         let place = Location::At(Address::Unix(PathBuf::from(&url.path)));
@@ -211,7 +194,10 @@ impl Config {
     }
 
     /// Parses `HOST:PORT,HOST:PORT/GROUP/DATABASE`.
-    fn of_sentinels(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
+    fn of_sentinels(
+        url: &mut StoreUrl<'_>,
+        provider: Option<&CredentialsProvider>,
+    ) -> Result<Self> {
         let mut options = read_options(url, SENTINEL_OPTIONS)?;
         let path = url.path.trim_start_matches('/');
         let (group, database) = path.split_once('/').unwrap_or((path, ""));
@@ -241,9 +227,9 @@ impl Config {
     }
 
     /// Parses a cluster's seed nodes, `HOST:PORT,HOST:PORT`.
-    fn of_cluster(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
-        let common =
-            Self::common(url, &url.path, &mut read_options(url, CLUSTER_OPTIONS)?, provider)?;
+    fn of_cluster(url: &mut StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
+        let mut options = read_options(url, CLUSTER_OPTIONS)?;
+        let common = Self::common(url, &url.path, &mut options, provider)?;
         if common.database != 0 {
             return Err(invalid("a cluster only has database 0"));
         }
@@ -269,12 +255,19 @@ impl Config {
         options: &mut Options,
         provider: Option<&CredentialsProvider>,
     ) -> Result<Self> {
+        let in_option = options.number("db", 0..=u32::MAX)?;
         let database = match database.strip_prefix('/').unwrap_or(database) {
-            "" => 0,
+            "" => in_option.unwrap_or(0),
             text => text.parse().map_err(|_| {
                 invalid("the database in the URL must be a number, as in redis://HOST/2")
             })?,
         };
+        if in_option.is_some_and(|other| other != database) {
+            return Err(invalid(
+                "the path and `db` name different databases, and clients disagree on which one \
+                 applies. Remove one",
+            ));
+        }
         let login = (url.user.clone(), url.password.clone());
         Self::new(url, Location::Cluster(Vec::new()), login, database, options, provider)
     }
@@ -287,7 +280,7 @@ impl Config {
         options: &mut Options,
         provider: Option<&CredentialsProvider>,
     ) -> Result<Self> {
-        let tls = options.tls()?;
+        let tls = options.tls()?.zip(Some(foreign::verification(options)?));
         let mut login = Authenticator::of_url(user.clone(), password, options, provider)?;
         let lacks_password = user.is_some() && !login.has_password();
         if lacks_password && url.has_colon {
@@ -365,25 +358,6 @@ impl Config {
             Location::Sentinels(_) | Location::Cluster(_) => None,
         }
     }
-}
-
-/// Also accepts the redis-py options that an application's URL may contain.
-fn read_options(url: &StoreUrl<'_>, known: &[&'static str]) -> Result<Options> {
-    let files = TLS_FILES.iter().filter(|(_, ours)| known.contains(ours));
-    let others = files.map(|(theirs, _)| theirs).chain(IGNORED_OPTIONS).chain(&["ssl_cert_reqs"]);
-    let unlisted: Vec<_> = others.copied().collect();
-    let mut options = url.options_or_former(known, &unlisted)?;
-    for (theirs, ours) in TLS_FILES {
-        if let Some(file) = options.text(theirs)? {
-            options.add(ours, file)?;
-        }
-    }
-    let required = "`required`, because certificates are always verified. Remove the option, and \
-                    specify the server's CA file with `ca`";
-    options.read("ssl_cert_reqs", required, |text| {
-        matches!(text, "required" | "CERT_REQUIRED").then_some(())
-    })?;
-    Ok(options)
 }
 
 /// A `nopass` user has an empty password.

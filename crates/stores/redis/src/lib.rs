@@ -86,9 +86,13 @@ pub const DESCRIPTOR: Descriptor = {
     kind.open_with_credentials = Some(|url, provider| open(url, Some(provider)));
     kind.properties = PROPERTIES;
     kind.aliases = &[
+        "unix",
+        "redis+socket",
+        "redis-socket",
         "valkey",
         "valkeys",
         "valkey+unix",
+        "valkey+socket",
         "valkey+sentinel",
         "valkeys+sentinel",
         "valkey+cluster",

@@ -92,17 +92,13 @@ async fn the_cures_for_the_urls_of_other_clients_work() {
         (server.tls_url(), "`?ca=`", secure.clone()),
         (format!("redis://sesame@{host}"), "redis://:PASSWORD@HOST", right.clone()),
         (format!("redis://{host}"), "redis://:PASSWORD@HOST", right.clone()),
-        (format!("redis://{host}?password=sesame"), "USER:PASSWORD@HOST", right.clone()),
-        (format!("{right}?db=2"), "HOST/2", format!("{right}/2")),
         (format!("{right}?ssl=require"), "rediss://", secure.clone()),
-        (format!("{secure}&ssl=true"), "remove the option", secure.clone()),
         (format!("redis+cluster://:sesame@{host}"), "redis://HOST", right.clone()),
     ] {
         let error = fails(&wrong, cure).await;
         assert!(!format!("{error:?}").contains("sesame"), "{error:?}");
         works(&cured).await.unwrap();
     }
-    fails("redlock://a,b,c?tls=true", "redlocks://").await;
     fails("redlock://sesame@a,b,c", ":PASSWORD@HOST").await;
 }
 

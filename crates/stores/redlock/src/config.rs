@@ -30,14 +30,14 @@ impl Config {
     }
 
     pub(super) fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
-        let url = StoreUrl::parse(text)?.secure_as("redlocks");
+        let mut url = StoreUrl::parse(text)?.secure_as("redlocks");
         if !matches!(url.scheme, "redlock" | "redlocks") {
             return Err(invalid(
                 "a Redlock URL must look like redlock://HOST,HOST,HOST, or start with redlocks: \
                  for TLS",
             ));
         }
-        let mut options = url.options(OPTIONS)?;
+        let mut options = leasehold_redis::config::read_options(&mut url, OPTIONS)?;
         let servers = Server::each(&url, PORT, &url.path, &mut options, provider)?;
         check(&servers)?;
         if servers[0].quarantine.is_some_and(|time| time < MIN_QUARANTINE) {

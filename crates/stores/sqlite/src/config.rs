@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::typos;
 use leasehold_system::folders::{self, Environment, HOME_VARIABLE, STATE_VARIABLE};
 use leasehold_system::{BACKEND, Backend, files};
 
@@ -46,7 +47,19 @@ pub(super) fn path_of(text: &str) -> Result<PathBuf> {
             "a sqlite: URL cannot have a host. Use sqlite:PATH or sqlite:///ABSOLUTE/PATH",
         ));
     }
-    absolute(Path::new(files::path_in_url(path)))
+    let path = Path::new(files::path_in_url(path));
+    check_new_names(path)?;
+    absolute(path)
+}
+
+/// Rejects a typo in the part of `path` that does not exist yet. The path is not percent-decoded, so
+/// creating the file is the way to confirm an unusual name.
+fn check_new_names(path: &Path) -> Result<()> {
+    let missing = path.ancestors().take_while(|it| !it.exists()).filter_map(Path::file_name);
+    let typo = missing.filter_map(|name| name.to_str()).find_map(typos::in_name);
+    typo.map_or(Ok(()), |typo| {
+        Err(invalid(&format!("the path {typo}, or create the file first if its name is intended")))
+    })
 }
 
 /// Whether a path starts with a cmd.exe or PowerShell variable. Neither shell expands the other's.

@@ -1,5 +1,6 @@
 //! Builds a [`Config`] from the parameters in a URL and the environment.
 
+use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -11,8 +12,9 @@ use leasehold_system::{BACKEND, Backend, folders};
 use secrecy::ExposeSecret;
 
 use super::{
-    ALIASES, ChannelBinding, Config, DEFAULT_SCHEMA, Host, Keepalives, SCHEMA_NAME_RULES,
-    SCHEMA_OPTION_HINT, SYSTEM_ROOTS, SslOptions, TlsMode, libpq, quoted, schema,
+    ALIASES, ChannelBinding, Config, DEFAULT_SCHEMA, Host, JDBC_SCHEME, Keepalives,
+    SCHEMA_NAME_RULES, SCHEMA_OPTION_HINT, SYSTEM_ROOTS, SslOptions, TlsMode, options, quoted,
+    schema,
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -20,42 +22,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const TIMEOUT_RANGE: std::ops::RangeInclusive<Duration> =
     Duration::from_millis(50)..=Duration::from_hours(1);
-
-/// Each parameter and the environment variable that it falls back to. Names follow libpq where it
-/// has an equivalent.
-const PARAMETERS: &[(&str, &str)] = &[
-    ("host", "PGHOST"),
-    ("port", "PGPORT"),
-    ("user", "PGUSER"),
-    ("password", "PGPASSWORD"),
-    ("password_file", ""),
-    ("credentials_file", ""),
-    ("passfile", "PGPASSFILE"),
-    ("dbname", "PGDATABASE"),
-    ("application_name", "PGAPPNAME"),
-    ("fallback_application_name", ""),
-    ("options", "PGOPTIONS"),
-    ("sslmode", "PGSSLMODE"),
-    // As in libpq, JDBC's `ssl=true` means `sslmode=require`. asyncpg uses `ssl` as an alias for
-    // `sslmode`.
-    ("ssl", ""),
-    ("sslrootcert", "PGSSLROOTCERT"),
-    ("sslcert", "PGSSLCERT"),
-    ("sslkey", "PGSSLKEY"),
-    ("channel_binding", "PGCHANNELBINDING"),
-    ("gssencmode", "PGGSSENCMODE"),
-    ("target_session_attrs", "PGTARGETSESSIONATTRS"),
-    ("keepalives", ""),
-    ("keepalives_idle", ""),
-    ("keepalives_interval", ""),
-    ("keepalives_count", ""),
-    ("tcp_user_timeout", ""),
-    ("connect_timeout", "PGCONNECT_TIMEOUT"),
-    ("timeout", ""),
-    ("schema", ""),
-    ("owner", ""),
-    ("durability", ""),
-];
 
 impl Config {
     /// Parses a URL, taking missing parameters from libpq's environment variables.
@@ -68,7 +34,8 @@ impl Config {
         provider: Option<&CredentialsProvider>,
         environment: &dyn Fn(&str) -> Option<String>,
     ) -> Result<Self> {
-        let url = StoreUrl::parse(text)?;
+        let text = standard_form(text);
+        let url = StoreUrl::parse(&text)?;
         if url.scheme != "postgres" && !ALIASES.contains(&url.scheme) {
             return Err(invalid("a PostgreSQL URL must start with postgres:// or postgresql://"));
         }
@@ -79,6 +46,7 @@ impl Config {
         let environment =
             &|name: &str| environment(name).filter(|_| !has_source || name != "PGPASSWORD");
         let borrowed = complete(&mut params, !url.hosts.is_empty(), environment)?;
+        options::check(&mut params, &borrowed)?;
         let settings = Host::list(&url, &mut params)
             .and_then(|hosts| settings(hosts, params, provider, environment));
         settings.map_err(|error| {
@@ -90,24 +58,31 @@ impl Config {
     }
 }
 
+/// Rewrites what is special about a JDBC URL: the host is optional, and `+` is a space.
+fn standard_form(text: &str) -> Cow<'_, str> {
+    let rest = text.trim_start().strip_prefix(JDBC_SCHEME).and_then(|it| it.strip_prefix(':'));
+    let Some(rest) = rest else { return text.into() };
+    let rest = match rest.strip_prefix("//") {
+        Some(rest) => rest.to_owned(),
+        None => format!("localhost/{}", rest.trim_start_matches('/')),
+    };
+    let (authority, rest) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+    format!("{JDBC_SCHEME}://{authority}{}", rest.replace('+', "%20")).into()
+}
+
 /// Merges the URL's components into its query parameters, because libpq accepts the server and user
 /// in either place.
 fn in_url(url: &StoreUrl<'_>) -> Result<Options> {
-    let known: Vec<_> = PARAMETERS.iter().map(|(name, _)| *name).collect();
-    let unlisted: Vec<_> = libpq::names().chain(["sslaccept"]).collect();
-    let mut params = url.options_or_former(&known, &unlisted)?;
-    let modes = "`true` or a mode. Use sslmode=require or sslmode=disable instead";
-    let mode = params.read("ssl", modes, |text| match text {
-        "true" => Some("require".to_owned()),
-        mode => TlsMode::read(mode).map(|_| mode.to_owned()),
-    })?;
-    if let Some(mode) = mode {
-        params.add("sslmode", mode)?;
-    }
+    let [own, others] = options::names();
+    let mut params = url.options_in_any_spelling(&own, &others)?;
+    let is_jdbc = url.scheme == JDBC_SCHEME || options::has_jdbc_option(&params);
+    translate_ssl(&mut params, is_jdbc)?;
+    let username = params.optional("username");
     let password = url.password.as_ref().map(|password| password.expose_secret().to_owned());
     let database = url.path.strip_prefix('/').unwrap_or_default();
     for (name, value) in [
         ("user", url.user.clone()),
+        ("user", username),
         ("password", password),
         ("dbname", Some(database.to_owned()).filter(|name| !name.is_empty())),
     ] {
@@ -118,6 +93,49 @@ fn in_url(url: &StoreUrl<'_>) -> Result<Options> {
     Ok(params)
 }
 
+/// Converts other clients' TLS switches to `sslmode`.
+fn translate_ssl(params: &mut Options, is_jdbc: bool) -> Result<()> {
+    let factories = "one of pgJDBC's own factories. Use sslmode and sslrootcert instead";
+    let verifies = params.read("sslfactory", factories, |class| {
+        match class.strip_prefix("org.postgresql.ssl.")? {
+            "NonValidatingFactory" => Some(false),
+            "DefaultJavaSSLFactory" | "LibPQFactory" => Some(true),
+            _ => None,
+        }
+    })?;
+    // pgJDBC reads a bare `ssl` as `ssl=true`.
+    let ssl = if is_jdbc && params.has("ssl") {
+        params.optional("ssl").or_else(|| Some("true".to_owned()))
+    } else {
+        params.text("ssl")?
+    };
+    let is_on = match ssl.map(|text| text.to_ascii_lowercase()).as_deref() {
+        Some("true" | "1") => true,
+        None | Some("false" | "0") => false,
+        // asyncpg uses `ssl` as an alias of `sslmode`.
+        Some(mode) if TlsMode::read(mode).is_some() => return params.add("sslmode", mode.into()),
+        Some(_) => {
+            return Err(invalid(
+                "`ssl` must be `true`, `false` or a mode. Use sslmode=require or sslmode=disable \
+                 instead",
+            ));
+        }
+    };
+    let requires = params.optional("requiressl").is_some_and(|value| value != "0");
+    if !is_on && !requires {
+        return Ok(());
+    }
+    // `ssl=true` verifies the server in pgJDBC, but not in libpq.
+    let implied = if is_jdbc && verifies != Some(false) { "verify-full" } else { "require" };
+    let mode = params.text("sslmode")?.unwrap_or_else(|| implied.to_owned());
+    if matches!(TlsMode::read(&mode), Some(TlsMode::Disable | TlsMode::Allow | TlsMode::Prefer)) {
+        return Err(invalid(
+            "the URL requires TLS, but its `sslmode` does not. Remove one of them",
+        ));
+    }
+    params.add("sslmode", mode)
+}
+
 /// Fills in missing parameters from the environment, as libpq does, and returns the variables used.
 fn complete(
     params: &mut Options,
@@ -125,13 +143,13 @@ fn complete(
     environment: &dyn Fn(&str) -> Option<String>,
 ) -> Result<Vec<&'static str>> {
     let mut used = Vec::new();
-    for (name, variable) in PARAMETERS {
-        if variable.is_empty() || params.has(name) || (has_host && *name == "host") {
+    for (name, variable) in options::variables() {
+        if params.has(name) || (has_host && name == "host") {
             continue;
         }
         if let Some(value) = environment(variable).filter(|value| !value.is_empty()) {
             params.add(name, value)?;
-            used.push(*variable);
+            used.push(variable);
         }
     }
     Ok(used)
@@ -143,7 +161,6 @@ fn settings(
     provider: Option<&CredentialsProvider>,
     environment: &dyn Fn(&str) -> Option<String>,
 ) -> Result<Config> {
-    libpq::check(&mut params)?;
     let passfile = params.text("passfile")?.map(PathBuf::from);
     let usual = default_passfile(environment);
     let (user, password) = (params.optional("user"), params.optional("password").map(Into::into));
@@ -187,7 +204,11 @@ fn settings(
             .unwrap_or(ChannelBinding::Prefer),
         keepalives: keepalives(&mut params)?,
         connect_timeout: params
-            .read("connect_timeout", TIMEOUT_FORMAT, seconds)?
+            .read("connect_timeout", TIMEOUT_FORMAT, |text| match text.parse() {
+                // libpq would wait forever, which would keep the store from trying again.
+                Ok(i32::MIN..=0) => Some(CONNECT_TIMEOUT),
+                _ => seconds(text),
+            })?
             .unwrap_or(CONNECT_TIMEOUT),
         request_timeout: params
             .read("timeout", TIMEOUT_FORMAT, seconds)?
@@ -230,6 +251,9 @@ fn tls(params: &mut Options) -> Result<SslOptions> {
     let ca = params.text("sslrootcert")?;
     let modes = "one of: disable, allow, prefer, require, verify-ca, verify-full";
     let mode = params.read("sslmode", modes, TlsMode::read)?;
+    // As in libpq, `PGREQUIRESSL` only applies if nothing else sets the mode.
+    let requires = params.optional("requiressl").is_some_and(|value| value != "0");
+    let mode = mode.or(requires.then_some(TlsMode::Require));
     let verifies = is_strict == Some(true) && mode != Some(TlsMode::Disable);
     let mode = if verifies { Some(TlsMode::VerifyFull) } else { mode };
     let mode = TlsMode::checked(mode, ca.as_deref())?;

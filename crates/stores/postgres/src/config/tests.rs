@@ -214,6 +214,23 @@ fn asyncpg_and_prisma_get_the_tls_that_they_ask_for() {
 }
 
 #[test]
+fn ssl_true_verifies_the_server_only_in_a_jdbc_url() {
+    let trusting = "sslfactory=org.postgresql.ssl.NonValidatingFactory";
+    for (url, mode) in [
+        ("jdbc:postgresql://h/d?ssl=true", TlsMode::VerifyFull),
+        ("jdbc:postgresql://h/d?ssl", TlsMode::VerifyFull),
+        ("postgresql://h/d?ssl=true&currentSchema=a", TlsMode::VerifyFull),
+        ("jdbc:postgresql://h/d?ssl=true&sslmode=require", TlsMode::Require),
+        (&format!("jdbc:postgresql://h/d?ssl=true&{trusting}"), TlsMode::Require),
+        ("jdbc:postgresql://h/d?ssl=false", TlsMode::Prefer),
+        ("postgresql://h/d?requiressl=1", TlsMode::Require),
+    ] {
+        assert_eq!(parse(url).tls.mode, mode, "{url}");
+    }
+    assert_eq!(password(&parse("jdbc:postgresql://h/d?user=u&password=a+%2B")), "a +");
+}
+
+#[test]
 fn hosts_may_have_a_port_each() {
     let hosts = |url: &str| parse(url).hosts;
     assert_eq!(hosts("postgres://a,b?port=1,2"), [tcp("a", 1), tcp("b", 2)]);

@@ -1,6 +1,6 @@
 //! Opens a TCP, TLS or Unix socket stream to the server.
 
-use leasehold_store::dial::{self, Ends, Stream};
+use leasehold_store::dial::{self, Ends, Stream, Verification};
 use leasehold_store::tls::{Failure, Tls};
 use leasehold_store::url::Member;
 use leasehold_system::net;
@@ -9,12 +9,14 @@ use super::super::config::Address;
 
 pub(super) async fn dial(
     address: &Address,
-    tls: Option<&Tls>,
+    tls: Option<&(Tls, Verification)>,
 ) -> Result<(Box<dyn Stream>, Option<Ends>), Failure> {
     match address {
         Address::Unix(path) => {
             Ok((Box::new(net::connect_unix(path).await.map_err(dial::unreachable)?), None))
         }
-        Address::Tcp(Member { host, port }) => dial::dial_with_ends(host, *port, tls).await,
+        Address::Tcp(Member { host, port }) => {
+            dial::dial_verifying(host, *port, tls.map(|(files, checks)| (files, *checks))).await
+        }
     }
 }
