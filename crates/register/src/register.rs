@@ -57,6 +57,11 @@ pub trait Register: Examine + fmt::Display + Send + Sync + 'static {
     /// without claims, whose value contains `"line":[]`.
     async fn list(&self, prefix: &str) -> Result<Vec<Listed<Self::Version>>, Failure>;
 
+    /// Like [`Register::list`], but omits no key because of its age.
+    async fn list_any_age(&self, prefix: &str) -> Result<Vec<Listed<Self::Version>>, Failure> {
+        self.list(prefix).await
+    }
+
     /// Lists all keys that start with `prefix` and whose value is still needed. It may include
     /// other keys too. Moving to another store requires this method.
     async fn list_all(&self, _prefix: &str) -> Result<Vec<Key>, Failure> {

@@ -124,9 +124,15 @@ impl<R: Register> RegisterStore<R> {
     }
 
     /// Returns the sorted keys with `prefix` that have a claim matching `is_wanted`.
-    async fn keys_with(&self, prefix: &str, is_wanted: fn(&Party) -> bool) -> Result<Vec<Key>> {
-        let sent = clock::now();
-        let listed = retry_if_throttled(|| self.register().list(prefix)).await;
+    async fn keys_with(
+        &self,
+        prefix: &str,
+        any_age: bool,
+        is_wanted: fn(&Party) -> bool,
+    ) -> Result<Vec<Key>> {
+        let (sent, register) = (clock::now(), self.register());
+        let list = || if any_age { register.list_any_age(prefix) } else { register.list(prefix) };
+        let listed = retry_if_throttled(list).await;
         let listed = listed.map_err(|failure| failure.during("list the keys", self, None))?;
         let reads = stream::iter(listed).map(|listed| async move {
             let key = listed.key.clone();
@@ -362,11 +368,15 @@ impl<R: Register> Store for RegisterStore<R> {
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
-        self.keys_with(prefix, |_| true).await
+        self.keys_with(prefix, false, |_| true).await
+    }
+
+    async fn all_keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.keys_with(prefix, true, |_| true).await
     }
 
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
-        self.keys_with(prefix, |party| party.fence.is_none()).await
+        self.keys_with(prefix, false, |party| party.fence.is_none()).await
     }
 }
 

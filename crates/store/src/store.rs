@@ -335,6 +335,12 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
     /// order.
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>>;
 
+    /// Like [`Store::keys`], but also finds freezes that are too old for a store's ordinary
+    /// listing, however many requests that takes.
+    async fn all_keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.keys(prefix).await
+    }
+
     /// Returns the keys under `prefix` that a leasehold client is waiting for, in any order. The
     /// result may include other keys.
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {

@@ -492,6 +492,11 @@ impl Store for Chaos {
         self.intercept(Call::Keys, |store| async move { store.keys(&prefix).await }).await
     }
 
+    async fn all_keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        let prefix = prefix.to_owned();
+        self.intercept(Call::Keys, |store| async move { store.all_keys(&prefix).await }).await
+    }
+
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
         let prefix = prefix.to_owned();
         self.intercept(Call::Keys, |store| async move { store.awaited(&prefix).await }).await

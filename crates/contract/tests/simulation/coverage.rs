@@ -10,6 +10,7 @@ const NOT_SIMULATED: &[&str] = &[
     // Methods of `Store` that write nothing.
     "lifeline",
     "awaited",
+    "all_keys",
     // These send no request.
     "Client::builder",
     "Client::on_behalf_of",

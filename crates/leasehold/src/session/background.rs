@@ -219,6 +219,10 @@ impl Store for BackgroundStore {
         self.on_runtime(self.store.keys(prefix)).await
     }
 
+    async fn all_keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.on_runtime(self.store.all_keys(prefix)).await
+    }
+
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
         self.on_runtime(self.store.awaited(prefix)).await
     }

@@ -24,6 +24,19 @@ pub(crate) const WRITE_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) const MAX_LISTED_AGE: Duration = Duration::from_hours(25);
 
 impl Bucket {
+    async fn list_within(
+        &self,
+        prefix: &str,
+        age: Duration,
+    ) -> Result<Vec<Listed<Version>>, Failure> {
+        let mut found = Vec::new();
+        for (name, size) in self.0.list(&names::head(prefix), age).await? {
+            let listed = self.listed(&name, size).await?;
+            found.extend(listed.filter(|listed| listed.key.as_str().starts_with(prefix)));
+        }
+        Ok(found)
+    }
+
     /// Reads the object to find the key if its name is truncated.
     async fn listed(&self, name: &str, size: u64) -> Result<Option<Listed<Version>>, Failure> {
         Ok(match names::read(name) {
@@ -80,12 +93,11 @@ impl Register for Bucket {
     }
 
     async fn list(&self, prefix: &str) -> Result<Vec<Listed<Version>>, Failure> {
-        let mut found = Vec::new();
-        for (name, size) in self.0.list(&names::head(prefix), MAX_LISTED_AGE).await? {
-            let listed = self.listed(&name, size).await?;
-            found.extend(listed.filter(|listed| listed.key.as_str().starts_with(prefix)));
-        }
-        Ok(found)
+        self.list_within(prefix, MAX_LISTED_AGE).await
+    }
+
+    async fn list_any_age(&self, prefix: &str) -> Result<Vec<Listed<Version>>, Failure> {
+        self.list_within(prefix, Duration::MAX).await
     }
 
     async fn list_all(&self, prefix: &str) -> Result<Vec<Key>, Failure> {

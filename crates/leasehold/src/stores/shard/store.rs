@@ -245,6 +245,11 @@ impl Store for Shards {
         Ok(keys)
     }
 
+    /// Every store that can be a shard lists all its keys.
+    async fn all_keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.keys(prefix).await
+    }
+
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
         let listing =
             self.members.iter().map(|shard| async { shard.agreed().await?.awaited(prefix).await });
