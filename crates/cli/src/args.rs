@@ -212,16 +212,7 @@ pub(crate) enum Verb {
         verb: FenceVerb,
     },
     Move(MoveArgs),
-    /// Change the servers of a sharded store
-    ///
-    /// Makes the servers in --store shard:URL,URL,… the required set for all clients. Clients with
-    /// a different shard: URL are rejected, and running clients notice within a minute. Clients
-    /// that connect to a single server directly are not detected, so stop them first.
-    ///
-    /// A key that moves to a different server loses its record, and may be held on both servers for
-    /// a while. Fencing tokens distinguish the two holders.
-    #[command(after_long_help = exit::ELSEWHERE)]
-    Reshard,
+    Reshard(ReshardArgs),
     #[cfg(feature = "postgres")]
     #[command(after_long_help = exit::ELSEWHERE)]
     Schema(SchemaArgs),

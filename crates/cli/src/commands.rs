@@ -45,6 +45,11 @@ pub(crate) async fn dispatch(verb: Verb, common: &Common, output: Output) -> exi
     for warning in verb.names().into_iter().filter_map(typos::name_warning) {
         output.warn(warning);
     }
+    if let Verb::Once(args) = &verb
+        && let Some(warning) = args.version.as_deref().and_then(typos::version_warning)
+    {
+        output.warn(warning);
+    }
     match verb {
         Verb::Run(args) => run::run(args, common, output).await,
         Verb::Acquire(args) => acquire::acquire(args, common, output).await,
@@ -74,7 +79,7 @@ pub(crate) async fn dispatch(verb: Verb, common: &Common, output: Output) -> exi
         Verb::Watch(args) => watch::watch(&args, common, output).await,
         Verb::Break(args) => admin::r#break::r#break(&args, common, output).await,
         Verb::Doctor(args) => doctor::doctor(&args, common, output).await,
-        Verb::Reshard => admin::reshard::reshard(common, output).await,
+        Verb::Reshard(args) => admin::reshard::reshard(&args, common, output).await,
         #[cfg(feature = "postgres")]
         Verb::Schema(args) => admin::schema::schema(&args, output),
         #[cfg(feature = "serve")]

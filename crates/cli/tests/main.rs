@@ -89,5 +89,7 @@ mod tutorial;
 #[cfg(all(feature = "serve", feature = "redlock", feature = "postgres", feature = "etcd"))]
 #[cfg(all(feature = "sqlite", feature = "zookeeper", feature = "cron", feature = "pipe"))]
 mod upgrade;
+#[cfg(all(feature = "sqlite", feature = "redis", feature = "postgres"))]
+mod urls;
 mod usage;
 mod why;

@@ -14,7 +14,8 @@ fn fence(lab: &Lab) -> u64 {
 }
 
 fn move_to(old: &Lab, new: &Lab, options: &[&str]) -> Finished {
-    old.run(&[&["move", "--to", &new.store()], options].concat())
+    let kind: &[&str] = if options.contains(&"--final") { &[] } else { &["--rehearsal"] };
+    old.run(&[&["move", "--to", &new.store()], kind, options].concat())
 }
 
 /// Gives a store a migration, an id and the number of a deployment.
@@ -32,6 +33,39 @@ fn assert_remembers(lab: &Lab) {
     assert!(lab.run(&["jobs"]).stdout.contains("schema"));
 }
 
+fn assert_closed(lab: &Lab) {
+    for line in ["run k -- echo ran", "acquire k --ttl=1m", "once new --version 1 -- echo ran"] {
+        let Finished { code, stdout, stderr, .. } = &lab.run(&line.split(' ').collect::<Vec<_>>());
+        assert!(*code == Some(64) && stdout.is_empty() && stderr.contains("moved to"), "{stderr}");
+    }
+}
+
+#[test]
+fn a_move_needs_a_choice_and_only_a_final_one_closes() {
+    let (old, new) = (used(Lab::new()), Lab::new());
+    let unclear = old.run(&["move", "--to", &new.store()]);
+    assert!(unclear.code == Some(64) && unclear.stderr.contains("--final"), "{unclear:?}");
+    assert_eq!(old.run(&["move", "--to", &new.store(), "--dry-run"]).code, Some(0));
+    assert_eq!(move_to(&old, &new, &[]).code, Some(0));
+    assert_remembers(&old);
+    assert_eq!(move_to(&old, &new, &["--final", "--overwrite"]).code, Some(0));
+    assert_closed(&old);
+    assert!(old.run(&["doctor"]).stdout.contains("moved"));
+    assert!(old.run(&["jobs"]).stdout.contains("schema"));
+    assert_eq!(old.run(&["move", "--reopen"]).code, Some(0));
+    assert_remembers(&old);
+}
+
+#[test]
+fn an_undo_file_has_a_limit() {
+    let lab = Lab::new();
+    std::fs::File::create(lab.path("huge")).unwrap().set_len(1 << 36).unwrap();
+    for file in ["huge", "/dev/zero"] {
+        let done = lab.run(&["move", "--restore", file]);
+        assert!(done.code == Some(64) && done.stderr.contains("limit of 256 MiB"), "{done:?}");
+    }
+}
+
 #[test]
 fn a_fleet_moves_through_postgres_etcd_and_mysql_and_back() {
     let (redis, postgres, etcd, mysql) =
@@ -41,10 +75,11 @@ fn a_fleet_moves_through_postgres_etcd_and_mysql_and_back() {
     for url in [postgres.url(), format!("{}?prefix=app/", etcd.url()), mysql.url(), redis.url()] {
         // The new store has given tokens before, so it does not begin with the time of the move.
         let new = Lab::patient(url);
-        fence(&new);
+        new.run(&["run", "k", "--", "true"]);
         let last = fence(&old);
-        let moved = move_to(&old, &new, &["--overwrite"]);
+        let moved = move_to(&old, &new, &["--overwrite", "--final"]);
         assert_eq!(moved.code, Some(0), "{moved:?}");
+        assert_closed(&old);
         assert!(fence(&new) > last, "{moved:?}");
         let grant = new.run(&["acquire", "held"]).json();
         assert_eq!(new.inspect("held")["holders"][0]["fence"], grant["fence"]);
@@ -81,7 +116,7 @@ fn a_move_refuses_locks_and_newer_records_and_may_be_killed() {
         assert!(refused.code == Some(75) && refused.stderr.contains("\"busy\""), "{refused:?}");
         lab.run(&["unfreeze", "busy"]);
     }
-    let killed = old.start(&["move", "--to", &new.store()]);
+    let killed = old.start(&["move", "--rehearsal", "--to", &new.store()]);
     eventually("the probe", || {
         server.cli(&["KEYS", "*:leasehold:transfer"]).contains("meta").then_some(())
     });
@@ -157,7 +192,8 @@ fn a_move_needs_no_writable_directory() {
         old.run(&["once", "schema", "--version", "8", "--", "true"]);
         // Not even root can create a file in /proc.
         let temporary = if has_temporary { old.path("") } else { "/proc".into() };
-        let mut command = old.leasehold(&["move", "--to", &new.store(), "--overwrite", "--json"]);
+        let mut command =
+            old.leasehold(&["move", "--rehearsal", "--to", &new.store(), "--overwrite", "--json"]);
         command.current_dir("/proc").env("XDG_STATE_HOME", "/proc").env("TMPDIR", temporary);
         let moved = Process::of(&mut command).finish();
         assert_eq!(moved.code, Some(0), "{moved:?}");

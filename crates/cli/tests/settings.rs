@@ -62,14 +62,11 @@ fn a_key_with_the_rest_of_its_line_gets_a_warning() {
     let lab = Lab::new();
     for (line, says) in [
         (&["run", "nightly  # report", "--", "true"][..], "comment"),
-        (&["run", "a", "--and", "b\r", "--", "true"], "whitespace"),
         (&["once", "j", "--version", "v1 ", "--", "true"], "whitespace"),
-        (&["acquire", "deploy "], "whitespace"),
     ] {
         let done = lab.run(line);
         assert!(done.code == Some(0) && done.stderr.contains(says), "{done:?}");
     }
-    assert_eq!(lab.run(&["run", "deploy", "--try", "--", "true"]).code, Some(0), "another key");
     assert_eq!(lab.run(&["run", "two words#1", "--", "true"]).stderr, "");
 }
 

@@ -43,19 +43,32 @@ fn every_verb_works_over_several_servers() {
 
 #[test]
 fn an_operator_changes_the_stores_that_share_the_keys() {
-    let servers = Redis::options().start_quorum(2);
+    let servers = Redis::options().append_only().start_quorum(2);
     let (one, two) = (over(&servers.urls()[..1]), over(&servers.urls()));
     let run = ["run", "k", "--", "true"];
     assert_eq!(one.run(&run).code, Some(0));
+    let runs = |lab: &Lab, version: &str| {
+        let migrate =
+            |number| lab.run(&["once", &format!("m{number}"), "--version", version, "--", "echo"]);
+        (0..8)
+            .map(migrate)
+            .inspect(|done| assert_eq!(done.code, Some(0), "{done:?}"))
+            .filter(|done| !done.stdout.is_empty())
+            .count()
+    };
+    assert_eq!(runs(&one, "1"), 8);
     let refused = two.run(&run);
     assert_eq!(refused.code, Some(64), "{refused:?}");
     assert!(refused.stderr.contains("leasehold reshard"), "{refused:?}");
     assert_eq!(two.run(&["reshard"]).code, Some(0));
-    assert_eq!(two.run(&run).code, Some(0));
+    assert_eq!((runs(&two, "1"), runs(&two, "2")), (0, 8));
     assert_eq!(one.run(&run).code, Some(64));
-    let back = one.run(&["reshard"]);
+    let refused = one.run(&["reshard"]);
+    assert!(refused.code == Some(64) && refused.stderr.contains("--from"), "{refused:?}");
+    let back = one.run(&["reshard", "--from", &two.store()]);
     let gone = format!("redis://127.0.0.1:{}/0 is no longer a shard", servers[1].port());
     assert!(back.code == Some(0) && back.stderr.contains(&gone), "{back:?}");
+    assert_eq!(runs(&one, "2"), 0);
     servers[0].kill();
     assert_eq!(two.run(&["reshard"]).code, Some(69));
 }

@@ -104,7 +104,7 @@ async fn a_leftover_report_counts_once_stops_no_move_and_lapses() {
     assert_eq!((queued().await, seen(&other).await), (Some(3), vec![]));
     let target = Client::open("memory:").unwrap();
     let mut options = TransferOptions::default();
-    options.allow_lower_fences = true;
+    (options.allow_lower_fences, options.rehearsal) = (true, true);
     other.transfer_to(&target, options).await.unwrap();
     pass(15).await;
     assert_eq!(queued().await, None);

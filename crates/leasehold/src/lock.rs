@@ -70,6 +70,7 @@ enum Purpose {
     UnlessRecorded,
     /// A pool member. Any other member can satisfy the wait, so it is never part of a deadlock.
     OneOfSeveral,
+    Cleanup,
 }
 
 /// Set by [`Lock::newest_wins`].
@@ -117,6 +118,10 @@ impl Lock {
     }
 
     /// Rejects a `newest_wins` lock, which cannot be requested together with other keys.
+    pub(crate) fn for_cleanup(self) -> Self {
+        Self { purpose: Purpose::Cleanup, ..self }
+    }
+
     pub(crate) fn ensure_no_contest(&self) -> Result<()> {
         let detail = "`newest` only works with a single key. Lock this key separately";
         self.contest.map_or(Ok(()), |_| Err(self.error(ErrorKind::Invalid, "lock", detail)))
@@ -566,7 +571,14 @@ impl Lock {
 
     pub(crate) fn wanted(&self) -> KeyRequest<'_> {
         let unless_recorded = self.purpose == Purpose::UnlessRecorded;
-        KeyRequest { key: &self.key, share: self.share, note: &self.note, unless_recorded }
+        let is_cleanup = self.purpose == Purpose::Cleanup;
+        KeyRequest {
+            key: &self.key,
+            share: self.share,
+            note: &self.note,
+            unless_recorded,
+            is_cleanup,
+        }
     }
 
     fn bug(&self, what: &str) -> Error {

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::session::Handle;
 use crate::stores::Shards;
+use crate::stores::gate::CLOSED;
 
 const ATTEMPT: &str = "read the record of";
 
@@ -99,7 +100,11 @@ pub(crate) fn is_internal(name: &str) -> bool {
     let is_a_page = is_page_of(JOBS) || is_page_of(OFFICES);
     let is_of_the_history = name.starts_with("leasehold:incidents") || name == "leasehold:budget";
     let is_a_list = [JOBS, OFFICES, EXPERIENCES, Shards::LIST].contains(&name);
-    is_a_list || is_a_page || is_of_a_lock || is_of_the_history || name == DEPARTURE
+    is_a_list
+        || is_a_page
+        || is_of_a_lock
+        || is_of_the_history
+        || [DEPARTURE, CLOSED].contains(&name)
 }
 
 /// Rejects keys of internal records, because overwriting one would break a list for all clients.

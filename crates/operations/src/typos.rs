@@ -6,7 +6,7 @@ use leasehold::internal::input::{self, nearest, shown};
 
 /// The settings in the configuration file. Each has an environment variable with the same name in
 /// uppercase, after [`PREFIX`].
-pub(crate) const SETTINGS: [&str; 12] = [
+pub(crate) const SETTINGS: [&str; 13] = [
     "store",
     "ttl",
     "grace",
@@ -34,6 +34,7 @@ const OTHERS: [&str; 12] = [
     "holder",
     "store_redacted",
     "torture_store",
+    "old_store",
     "outer_credentials",
     "new_credentials_command",
 ];

@@ -108,6 +108,9 @@ pub(crate) struct UnfreezeArgs {
 /// command exits with 75 while either store has locks. The old store keeps its data, so it is safe
 /// to kill the command and run it again.
 ///
+/// Choose --rehearsal or --final. A final move closes the old store, so that a forgotten client
+/// fails instead of taking locks there.
+///
 /// The plan is printed first. Records that will be overwritten or deleted are saved to an undo
 /// file.
 ///
@@ -117,6 +120,16 @@ pub(crate) struct UnfreezeArgs {
 #[command(after_long_help = exit::ELSEWHERE)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command")]
 pub(crate) struct MoveArgs {
+    /// Close the old store to its clients, until a final move leads back to it
+    #[arg(long = "final", conflicts_with_all = ["rehearsal", "restore"])]
+    pub(crate) is_final: bool,
+    /// Only copy, and keep using the old store
+    #[arg(long, conflicts_with = "restore")]
+    pub(crate) rehearsal: bool,
+    /// Reopen --store without copying anything, if a final move was interrupted or the new store
+    /// is lost. Stop the new store's clients first
+    #[arg(long, conflicts_with_all = ["is_final", "rehearsal", "restore", "to", "dry_run", "json"])]
+    pub(crate) reopen: bool,
     /// The new store [env: LEASEHOLD_NEW_STORE]
     ///
     /// Other users on the machine can see command-line arguments, so use the variable if the URL
@@ -159,11 +172,33 @@ pub(crate) struct MoveArgs {
     /// move warns and continues without an undo file]
     #[arg(long, value_name = "FILE")]
     pub(crate) undo_file: Option<PathBuf>,
-    /// Restore the records from an undo file to the --to store, or to --store if no new store is
-    /// set
+    /// Restore the records from an undo file of up to 256 MiB to the --to store, or to --store if
+    /// no new store is set
     #[arg(long, value_name = "FILE", conflicts_with_all = ["delete", "exclude_prefix", "all_prefixes"])]
     pub(crate) restore: Option<PathBuf>,
     /// Print JSON
     #[arg(long)]
     pub(crate) json: bool,
+}
+
+/// Change the servers of a sharded store
+///
+/// Makes the servers in --store shard:URL,URL,… the required set for all clients, and copies the
+/// records of keys that change servers. No client can take a lock for about 20 seconds, and clients
+/// with the old URL are rejected from then on.
+///
+/// Exits with 75 while a key that changes servers is held or frozen. It is safe to kill the command
+/// and run it again.
+#[derive(Debug, Group)]
+#[command(after_long_help = exit::ELSEWHERE)]
+pub(crate) struct ReshardArgs {
+    /// The old URL, which is needed to remove a server [env: LEASEHOLD_OLD_STORE]
+    ///
+    /// Other users on the machine can see command-line arguments, so use the variable if the URL
+    /// contains a password.
+    #[arg(long, value_name = "URL")]
+    pub(crate) from: Option<String>,
+    /// Give up the records on removed servers that are not in --from. Their work can run again
+    #[arg(long)]
+    pub(crate) abandon_removed: bool,
 }

@@ -1,19 +1,26 @@
-//! Warns about keys that accidentally include whitespace or a comment. Such a key is valid, but its
-//! lock does not exclude holders of the intended key.
+//! Warns about names that accidentally include a comment or whitespace. Such a name is valid, but
+//! differs from the intended one.
 
 use leasehold::internal::input::{self, quoted};
 
-/// Returns a warning if a key or version has surrounding whitespace or a comment. The name is not
-/// corrected, because it is valid and may be in use.
+/// Returns a warning if a key or version has a comment. The name is not corrected, because it is
+/// valid and may be in use.
 pub(crate) fn name_warning(name: &str) -> Option<String> {
-    let what = match input::value(name) {
-        Ok(value) if value == name => return None,
-        Ok(_) => "has leading or trailing whitespace",
-        Err(_) => "appears to contain a comment or a second line",
-    };
-    Some(format!(
+    input::value(name)
+        .is_err()
+        .then(|| warning(name, "appears to contain a comment or a second line"))
+}
+
+/// Returns a warning for whitespace around a version. The library rejects such keys.
+pub(crate) fn version_warning(version: &str) -> Option<String> {
+    (input::trimmed(version) != version)
+        .then(|| warning(version, "has leading or trailing whitespace"))
+}
+
+fn warning(name: &str, what: &str) -> String {
+    format!(
         "{} {what}. These characters are part of the name, so it is different from the name \
          without them",
         quoted(name)
-    ))
+    )
 }

@@ -7,7 +7,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::gateway::Gateway;
-use super::owed::{Hold, exits, fence_of, run};
+use super::owed::{Hold, exits, fence_of, rehearsal, run};
 use super::site::Store;
 use crate::lab::{Lab, Process};
 
@@ -22,7 +22,7 @@ pub(crate) fn fill(lab: &Lab, store: Store, checkout: &Path) -> Value {
     if store == Store::Etcd {
         let source = format!("--store sqlite:{}", lab.path("source.db").display());
         let before = fence_of(lab, &format!("run k {source}"));
-        exits(0, lab, &format!("move {source} --to {}", moved(lab)), None);
+        exits(0, lab, &format!("move {source} --to {}{}", moved(lab), rehearsal(lab)), None);
         let after = fence_of(lab, &format!("run k --store {}", moved(lab)));
         assert!(after > before, "{after} after {before}");
         expected["last_fence_of_moved"] = after.into();

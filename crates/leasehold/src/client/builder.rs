@@ -18,6 +18,7 @@ use crate::metrics::KeyGroups;
 use crate::recorder::{Recorder, Scope};
 use crate::session::{Background, Handle, Settings, WatchSettings};
 use crate::stores;
+use crate::stores::gate::Gates;
 use crate::why::name_inside;
 
 /// Configures and creates a [`Client`]. Each method documents its default.
@@ -42,6 +43,8 @@ pub struct ClientBuilder {
     history: Option<bool>,
     recorder: Option<Arc<Recorder>>,
     hosts: Option<Arc<[Arc<Handle>]>>,
+    gates: Option<Arc<Gates>>,
+    ignores_closing: bool,
 }
 
 impl ClientBuilder {
@@ -221,6 +224,15 @@ impl ClientBuilder {
     #[doc(hidden)]
     pub fn history_of(mut self, other: &Client) -> Self {
         (self.history, self.recorder) = (Some(false), other.recorder.clone());
+        self.gates = Some(Arc::clone(&other.settings().gates));
+        self
+    }
+
+    /// Lets the client take locks in a store that a move has closed. Only a move's own locks,
+    /// and tests that count requests, need this.
+    #[doc(hidden)]
+    pub const fn ignoring_closing(mut self) -> Self {
+        self.ignores_closing = true;
         self
     }
 
@@ -294,14 +306,20 @@ impl ClientBuilder {
             demand: self.demand,
             groups: self.groups.clone(),
             watch: Arc::new(WatchSettings::new(Arc::clone(&store), is_inner)),
+            gates: if self.ignores_closing {
+                Arc::default()
+            } else {
+                Gates::enforced(store.as_ref(), self.gates)
+            },
         };
-        let limiters = Arc::new(Limiters::new(self.groups));
-        let handles = match self.hosts.as_deref() {
+        let handles: Arc<[_]> = match self.hosts.as_deref() {
             Some([host]) if can_share(host, &store, &settings) => {
                 [host.guest(settings.clone())].into()
             }
             _ => handles_of(&store, &settings),
         };
+        let gates = handles.iter().map(|handle| handle.shared.gate.clone()).collect();
+        let limiters = Arc::new(Limiters::new(self.groups, gates));
         // The history writer gets its own handles, which open no session, so that its tasks keep no
         // holds alive.
         let records = self.history != Some(false) && store.guarantees().has(Property::Records);

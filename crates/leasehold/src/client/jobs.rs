@@ -126,6 +126,7 @@ impl Client {
     ) -> Result<Pause> {
         let key = self.key(key)?;
         self.check_reason(reason, "pause the job", &key)?;
+        self.handle_of(&key).shared.gate.ensure_open().await?;
         let masked = truncated(&redacted(reason), Note::MAX_BYTES);
         let (pause, now) = job::pause(self.handle_of(&key), &key, by, &masked, end).await?;
         let action = StoredAction::new(ActionKind::Pause, &key, by, reason);

@@ -20,6 +20,7 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 
 use crate::clock;
+use crate::stores::gate::Gate;
 
 const OUTAGE_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 
@@ -43,6 +44,7 @@ pub enum Away {
 
 pub(super) struct Callers {
     pub(super) store: Arc<dyn Store>,
+    pub(super) gate: Gate,
     pub(super) key: Key,
     pub(super) quota: Quota,
     pub(super) state: Mutex<LimiterState>,
@@ -115,7 +117,8 @@ impl Callers {
             logged_conflict: None,
             warned: false,
         };
-        Self { store, key, quota, state: Mutex::new(state), changed: Notify::new() }
+        let gate = Gate::default();
+        Self { store, gate, key, quota, state: Mutex::new(state), changed: Notify::new() }
     }
 
     pub(super) fn with_context(&self, error: Error) -> Error {

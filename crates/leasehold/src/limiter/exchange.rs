@@ -18,6 +18,7 @@ use super::callers::{Away, Callers, NextStep, PermitCall, is_outage};
 use crate::clock;
 use crate::metrics;
 use crate::records;
+use crate::session::ensure_trimmed;
 
 const ATTEMPT: &str = "limit";
 
@@ -57,6 +58,7 @@ pub(super) fn enqueue(
     callers: &Arc<Callers>,
     caller: PermitCall,
 ) -> Result<Option<Result<Decision>>> {
+    ensure_trimmed(&callers.key, ATTEMPT).map_err(|error| callers.with_context(error))?;
     let now = clock::now();
     let mut state = callers.state.lock();
     state.batch.hear(now, caller.permits);
@@ -201,6 +203,7 @@ async fn run_exchange(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>>
             shared.note_response(&response);
             response
         };
+        let taking = callers.gate.clone().admit(taking);
         let response = with_timeout(timeout, metrics::request(ATTEMPT, taking)).await;
         // After a process pause, a response may be ready but too old for its permits to be valid.
         let response = response.filter(|_| clock::now() <= start + ANSWER);

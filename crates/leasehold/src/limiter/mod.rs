@@ -22,6 +22,7 @@ use parking_lot::Mutex;
 use crate::clock;
 use crate::metrics::{self, KeyGroups};
 use crate::records;
+use crate::stores::gate::Gate;
 
 pub use callers::Away;
 use callers::Callers;
@@ -39,6 +40,8 @@ pub struct Limiter {
 
 pub(crate) struct Limiters {
     groups: KeyGroups,
+    /// One for each shard.
+    gates: Vec<Gate>,
     known: Mutex<HashMap<(Key, Quota), Weak<Callers>>>,
 }
 
@@ -261,8 +264,8 @@ impl fmt::Debug for Limiter {
 }
 
 impl Limiters {
-    pub(crate) fn new(groups: KeyGroups) -> Self {
-        Self { groups, known: Mutex::default() }
+    pub(crate) fn new(groups: KeyGroups, gates: Vec<Gate>) -> Self {
+        Self { groups, gates, known: Mutex::default() }
     }
 
     /// Returns all reserved permits to the store. The timeout allows for a request that is already
@@ -293,7 +296,9 @@ impl Limiters {
         if known.len() == known.capacity() {
             known.retain(|_, shared| shared.strong_count() > 0);
         }
-        let shared = Arc::new(Callers::new(Arc::clone(store), key.clone(), quota));
+        let mut callers = Callers::new(Arc::clone(store), key.clone(), quota);
+        callers.gate = self.gates.get(store.shard_of(&key)).cloned().unwrap_or_default();
+        let shared = Arc::new(callers);
         known.insert((key, quota), Arc::downgrade(&shared));
         Ok(shared)
     }

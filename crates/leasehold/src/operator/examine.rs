@@ -16,6 +16,7 @@ use leasehold_store::store::{Guarantees, Store};
 
 use crate::client::Client;
 use crate::clock;
+use crate::stores::gate::Gate;
 #[cfg(feature = "redlock")]
 use crate::stores::redlock::Votes;
 
@@ -81,6 +82,13 @@ impl Client {
                 "probe",
                 "The lock test did not finish, because its runtime was shut down.",
             )),
+        }
+        let gates: Vec<&Gate> = self.handles().iter().map(|handle| &handle.shared.gate).collect();
+        // Other findings already cover a store that cannot be read.
+        let checks: Vec<_> = gates.iter().map(|gate| gate.ensure_open()).collect();
+        futures::future::join_all(checks).await;
+        if let Some(error) = gates.into_iter().find_map(Gate::rejection) {
+            found.add(Finding::danger("moved", format!("Clients are rejected: {error}.")));
         }
         check_latency(timing, &mut found);
         check_clocks(timing, &mut found);

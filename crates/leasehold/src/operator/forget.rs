@@ -50,7 +50,7 @@ impl Client {
     /// - The store's error if it is unreachable or rejects a request.
     pub async fn forget(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<Forgotten> {
         // Keep the operator's own hold out of the new history.
-        let lock = self.mutex(key)?.recorded_by(None);
+        let lock = self.mutex(key)?.recorded_by(None).for_cleanup();
         let (handle, key) = (lock.handle(), lock.key());
         records::ensure_records(handle.store(), "delete the stored state of", key)?;
         if let Some(recorder) = self.run_recorder() {

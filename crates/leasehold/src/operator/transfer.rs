@@ -1,14 +1,17 @@
 //! Moves a *fleet*, the clients that share a store and key prefix, to another store. It makes a
-//! plan, raises the new store's fencing tokens and copies the records.
+//! plan, closes the old store, raises the new store's fencing tokens and copies the records.
 //!
 //! Every step is repeatable and the old store keeps its data, so an interrupted transfer can simply
 //! be rerun.
 
+mod apply;
 mod checks;
+mod closing;
 mod diff;
 mod inventory;
 mod options;
 mod probe;
+mod reshard;
 mod summaries;
 mod undo;
 
@@ -16,12 +19,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
-use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use leasehold_core::{Fence, Importance, Provided, Record};
+use leasehold_core::{Fence, Record};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::property::Property;
 use serde_json::{Value, json};
 
+use self::closing::Closures;
 use self::diff::{Action, Diff, Request, Step};
 use self::inventory::{Inventory, Role};
 pub use self::options::TransferOptions;
@@ -30,7 +33,8 @@ use self::probe::Overlap;
 use self::undo::Undo;
 use crate::client::Client;
 use crate::clock;
-use crate::records::{self, DEPARTURE, MAX_CONCURRENT_READS};
+use crate::records::{self, DEPARTURE};
+use crate::stores::gate;
 
 const DEPARTURE_KIND: &str = "departure/1";
 
@@ -87,7 +91,8 @@ pub struct TransferPlan {
 impl Client {
     /// Copies all records to the store of `new`, and raises its fencing tokens above this store's.
     ///
-    /// All clients of both stores must be stopped first. See [the guide](crate::guide::moving).
+    /// All clients of both stores must be stopped first, and `options` must choose between a
+    /// rehearsal and a final move. See [the guide](crate::guide::moving).
     /// Overwritten and deleted records are not backed up, so use [`Client::plan_transfer`] if you
     /// need that.
     ///
@@ -204,6 +209,9 @@ impl TransferPlan {
         .collect()
     }
 
+    /// The largest [backup](TransferPlan::undo) that can be restored.
+    pub const MAX_UNDO_BYTES: usize = undo::MAX_MIB << 20;
+
     /// Returns a backup of the records that the plan overwrites or deletes, or `None` if there are
     /// none.
     ///
@@ -222,11 +230,23 @@ impl TransferPlan {
     /// Returns [`ErrorKind::InProgress`] while either store is in use, and [`ErrorKind::Invalid`]
     /// if the plan needs an option that is not set.
     pub async fn check(&self) -> Result<()> {
+        let Request { old, options, .. } = &self.request;
+        if let Some(old) = old.as_ref().filter(|_| options.is_final)
+            && !gate::can_close(old.store().as_ref())
+        {
+            let detail = "it cannot be closed, because it keeps no records that other processes \
+                          could read. Pass --rehearsal, and then shut the old store down";
+            return Err(rejection(old, ErrorKind::Unsupported, detail));
+        }
         checks::ensure_unlocked(&self.request).await?;
         self.objection.clone().map_or(Ok(()), Err)
     }
 
     /// Executes the plan. If this fails or is cancelled, make a new plan.
+    ///
+    /// A final move first closes the old store, and waits 11 seconds for its clients to notice. If
+    /// the copy fails, it reopens that store. If it is cancelled, the store stays closed until you
+    /// repeat the move or call [`Client::reopen`].
     ///
     /// # Errors
     ///
@@ -234,7 +254,28 @@ impl TransferPlan {
     /// since planning, and [`ErrorKind::Unsupported`] if the new store cannot raise its fencing
     /// tokens.
     pub async fn apply(self) -> Result<Transferred> {
+        let Request { old, new, options, overlap, .. } = &self.request;
+        if old.is_some() && options.is_final == options.rehearsal {
+            let detail = "choose a final move, which closes the old store, or a rehearsal. Set \
+                          either `is_final` or `rehearsal`";
+            return Err(rejection(new, ErrorKind::Invalid, detail));
+        }
         self.check().await?;
+        let Some(old) = old.as_ref().filter(|_| options.is_final) else {
+            return Box::pin(self.copy()).await;
+        };
+        let fleets: Vec<_> = self.diff.fleets.difference(&self.diff.untouched).cloned().collect();
+        let copying = Box::pin(async {
+            checks::ensure_unlocked(&self.request).await?;
+            self.copy().await
+        });
+        let done = Closures::read(old, &fleets).await?.close_for(new, copying).await?;
+        let shared: Vec<_> = overlap.shared.iter().copied().collect();
+        Closures::read(new, &fleets).await?.open(new, &shared).await?;
+        Ok(done)
+    }
+
+    async fn copy(&self) -> Result<Transferred> {
         let Request { old, new, options, .. } = &self.request;
         let (mut old_fence, mut new_fence) = (Fence::new(0), Fence::new(0));
         if let Some(old) = old {
@@ -250,13 +291,7 @@ impl TransferPlan {
                 );
             }
         }
-        // Delete a job only after unlisting it, so that a rerun does not report it as lost.
-        for deletes in [false, true] {
-            let is_due = |it: &&Step| it.writes() && (it.action == Action::Delete) == deletes;
-            let writes: Vec<_> =
-                self.diff.steps.iter().filter(is_due).map(|it| write(new, it)).collect();
-            stream::iter(writes).buffer_unordered(MAX_CONCURRENT_READS).try_collect::<()>().await?;
-        }
+        apply::write_all(new, &self.diff.steps).await?;
         if let Some(old) = old {
             self.verify(old).await?;
             // If the fleet is moving back to a store that it once left, clear that store's
@@ -298,39 +333,6 @@ impl fmt::Debug for TransferPlan {
         // Record contents may be secret.
         f.debug_list().entries(self.rows()).finish()
     }
-}
-
-/// Writes one step. It only replaces the version that the plan saw, because the undo file has no
-/// backup of any other.
-async fn write(new: &Client, step: &Step) -> Result<()> {
-    let (handle, key) = (&new.handles()[step.entry.shard], &step.entry.key);
-    let record = match step.value() {
-        [] => Record::empty(),
-        value => Record::new(value, step.entry.left().max(Record::MIN_KEEP))
-            .map_err(|error| rejection(new, ErrorKind::Corrupt, error.to_string()).about(key))?
-            .with_importance(
-                match records::importance_of(&records::primitive(value).unwrap_or_default()) {
-                    // A store that cannot keep the record must not get it.
-                    Importance::Completion => Importance::Start,
-                    other => other,
-                },
-            ),
-    };
-    let mut version = step.before.as_ref().and_then(|it| it.version);
-    // Retry if the version changed only because the record expired or was deleted. A deleted record
-    // keeps a version for a while.
-    for _ in 0..3 {
-        if records::write(handle, key, Provided::Unchanged(version), &record).await? {
-            return Ok(());
-        }
-        match records::reading(handle, key).await?.written {
-            Some(found) if *found.value == *record.value() => return Ok(()),
-            Some(found) if !found.value.is_empty() => break,
-            found => version = found.map(|it| it.version),
-        }
-    }
-    let detail = "the record changed during the copy. Stop all clients, and run the command again";
-    Err(rejection(new, ErrorKind::InProgress, detail).about(key))
 }
 
 /// Writes a *departure record* on each shard, with its fencing token when the fleet left.

@@ -94,6 +94,7 @@ impl Client {
         }
         let owner = Note::new(&[Party::FREEZE_OWNER, by].concat())
             .map_err(|error| lock.error(ErrorKind::Invalid, ATTEMPT, error.to_string()))?;
+        lock.handle().shared.gate.ensure_open().await?;
         self.release_idle(lock.key().clone()).await?;
         let (terms, mut repeats) = (Terms { ttl: length, owner, detached: true }, 0);
         let (claim, ahead) = loop {

@@ -9,11 +9,12 @@ use std::time::Duration;
 
 use leasehold_core::acquire::{ClaimStep, Course, End, Event, Question, Setback};
 use leasehold_core::backoff::Backoff;
-use leasehold_core::{Fence, Waiting};
+use leasehold_core::{Fence, Moment, Waiting};
 use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 
 use super::handle::Handle;
 use super::request::Wait;
+use crate::clock;
 
 /// The owner of pending claims. Implementations differ in how the lease is renewed while waiting.
 pub(crate) trait Claimant: Send {
@@ -47,6 +48,7 @@ pub(crate) async fn drive_claims<C: Claimant>(
     // What to return on a timeout: the last known queue position, or else the last error.
     let mut so_far = None;
     let mut outwaiting_since = None;
+    let mut acknowledged = clock::now();
     let end = loop {
         let (may_stop, question) = (course.may_stop(&step), course.question());
         let event = tokio::select! {
@@ -56,7 +58,12 @@ pub(crate) async fn drive_claims<C: Claimant>(
             }
             event = async {
                 match step {
-                    ClaimStep::Ask => claimant.submit(question).await,
+                    ClaimStep::Ask => {
+                        claimant.handle().shared.gate.prepare()?;
+                        let response = claimant.submit(question).await;
+                        acknowledged = clock::now();
+                        response
+                    }
                     ClaimStep::Wait(waiting) => claimant.wait(waiting).await,
                     ClaimStep::Pause => claimant.pause(backoff.next_wait()).await,
                 }
@@ -71,6 +78,15 @@ pub(crate) async fn drive_claims<C: Claimant>(
             continue;
         }
         let mut after = event.map(|event| course.after(event));
+        if let Ok(ControlFlow::Break(End::Held(_))) = &after
+            && !claimant.handle().shared.gate.covers(acknowledged)
+        {
+            match Box::pin(confirm_open(claimant.handle(), acknowledged)).await {
+                Ok(true) => {}
+                Ok(false) => after = Ok(ControlFlow::Continue(ClaimStep::Ask)),
+                Err(error) => after = Err(error),
+            }
+        }
         if let Ok(ControlFlow::Break(End::Held(_))) = &after
             && let Err(error) = claimant.restore_lease().await
         {
@@ -103,6 +119,14 @@ pub(crate) async fn drive_claims<C: Claimant>(
         claimant.handle().check_quarantine(C::ATTEMPT, ahead)?;
     }
     Ok(end)
+}
+
+/// Fails if a move has closed the store. Returns `false` if finding out took so long that the grant
+/// must be checked again.
+async fn confirm_open(handle: &Handle, acknowledged: Moment) -> Result<bool> {
+    let began = clock::now();
+    handle.shared.gate.confirm(acknowledged).await?;
+    Ok(clock::now().since(began) < handle.settings().timing.ttl() / 10)
 }
 
 pub(super) fn classify_error(error: &Error) -> Setback {

@@ -25,7 +25,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::queues::{Queues, StoreStatus};
-use super::request::KeyRequest;
+use super::request::{KeyRequest, ensure_trimmed};
 use super::{
     Command, Entry, HEALTHY_LATENCY, OpenSession, ReleaseMode, SessionState, Settings, Shared,
 };
@@ -399,6 +399,9 @@ impl Handle {
     }
 
     pub(crate) fn claim(&self, wanted: &KeyRequest<'_>) -> Result<Claim> {
+        if !wanted.is_cleanup {
+            ensure_trimmed(wanted.key, "lock").map_err(|error| error.at(self.store()))?;
+        }
         let (id, key, note) = (self.shared.ids.next()?, wanted.key.clone(), wanted.note.clone());
         let Share { units, limit } = wanted.share;
         let invalid =

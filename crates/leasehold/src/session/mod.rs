@@ -59,6 +59,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::clock;
 use crate::metrics::{self, KeyGroups};
+use crate::stores::gate::{Gate, Gates};
 pub(crate) use acquire::{acquire, frozen, retry_transient};
 pub(crate) use background::Background;
 pub(crate) use claim_loop::{Claimant, drive_claims, wake_event};
@@ -73,7 +74,7 @@ pub use quarantine::inspect_after;
 use release::AbandonedClaims;
 pub(crate) use release::close_later;
 pub use request::Wait;
-pub(crate) use request::{KeyRequest, Observer, Request};
+pub(crate) use request::{KeyRequest, Observer, Request, ensure_trimmed};
 pub(crate) use watchdog::Alarm;
 
 pub(crate) const HEALTHY_LATENCY: Duration = Duration::from_millis(250);
@@ -93,10 +94,12 @@ pub(crate) struct Settings {
     pub(crate) demand: Properties,
     pub(crate) groups: KeyGroups,
     pub(crate) watch: Arc<WatchSettings>,
+    pub(crate) gates: Arc<Gates>,
 }
 
 pub(crate) struct Shared {
     store: Arc<dyn Store>,
+    pub(crate) gate: Gate,
     settings: Settings,
     state: Mutex<SessionState>,
     ids: ClaimIds,
@@ -183,6 +186,7 @@ pub(crate) enum ReleaseMode {
 impl Shared {
     fn new(store: Arc<dyn Store>, settings: Settings) -> Self {
         Self {
+            gate: settings.gates.of(&store, settings.timing.ttl()),
             store,
             settings,
             state: Mutex::default(),

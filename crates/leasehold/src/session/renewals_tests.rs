@@ -28,7 +28,18 @@ fn settings() -> Settings {
     let watch =
         Arc::new(crate::session::WatchSettings::new(Arc::new(crate::stores::Memory::new()), false));
     let (linger, background, groups) = (Duration::ZERO, None, KeyGroups::default());
-    Settings { timing, terms, max_hold: None, quantum, linger, background, demand, groups, watch }
+    Settings {
+        timing,
+        terms,
+        max_hold: None,
+        quantum,
+        linger,
+        background,
+        demand,
+        groups,
+        watch,
+        gates: Arc::default(),
+    }
 }
 
 fn work(session: &SessionId, sent: Moment) -> SessionTask {

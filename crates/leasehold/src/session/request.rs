@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Claim, Enter, Fence, Key, Note};
-use leasehold_store::error::Error;
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::input;
 
 use crate::metrics::{KeyGroups, WaitMetrics, WaitOutcome};
 use crate::traces;
@@ -43,6 +44,18 @@ pub(crate) struct KeyRequest<'a> {
     pub(crate) note: &'a Note,
     /// As in [`Claim::unless_recorded`].
     pub(crate) unless_recorded: bool,
+    /// Whether the lock only protects the deletion of the key's records, which any key allows.
+    pub(crate) is_cleanup: bool,
+}
+
+/// Rejects a key with whitespace around it, whose lock would not exclude holders of the intended
+/// key. [`Key`] itself allows it, so that existing holds and records can be inspected and removed.
+pub(crate) fn ensure_trimmed(key: &Key, attempt: &'static str) -> Result<()> {
+    if input::trimmed(key.as_str()).len() == key.as_str().len() {
+        return Ok(());
+    }
+    let detail = "the key starts or ends with whitespace, which makes it a different key. Trim it";
+    Err(Error::new(ErrorKind::Invalid, attempt, detail).about(key))
 }
 
 #[derive(Debug)]

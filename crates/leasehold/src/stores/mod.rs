@@ -1,6 +1,7 @@
 #![doc = include_str!("../links.md")]
 #![cfg_attr(doc, doc = include_str!("../../docs/urls.md"))]
 
+pub(crate) mod gate;
 pub mod memory;
 mod prefixed;
 pub mod shard;
@@ -42,9 +43,10 @@ macro_rules! built_in {
 
 built_in! {
     "sqlite": sqlite = leasehold_sqlite::Sqlite;
-    "redis" | "valkey": redis = leasehold_redis::Redis in api;
+    "redis" | "valkey" | "unix" | "redis-socket": redis = leasehold_redis::Redis in api;
     "redlock": redlock = leasehold_redlock::Redlock;
-    "postgres" | "postgresql" | "postgis" | "pgsql": postgres = leasehold_postgres::Postgres;
+    "postgres" | "postgresql" | "postgis" | "pgsql" | "jdbc:postgresql":
+        postgres = leasehold_postgres::Postgres;
     "etcd": etcd = leasehold_etcd::Etcd;
     "zookeeper": zookeeper = leasehold_zookeeper::ZooKeeper;
     "mysql" | "mariadb" | "mysql2" | "trilogy": mysql = leasehold_mysql::Mysql;
@@ -143,7 +145,7 @@ pub fn missing_feature(url: &str) -> Option<&'static str> {
     if let Some(urls) = url.strip_prefix(SHARD) {
         return shard::urls(urls).into_iter().find_map(missing_feature);
     }
-    let (scheme, _) = url.split_once(':')?;
+    let scheme = scheme_of(url)?;
     let (feature, is_built) = feature_of(scheme)?;
     let is_registered = descriptors().iter().any(|kind| kind.has_scheme(scheme));
     (!is_built && !is_registered).then_some(feature)
@@ -165,6 +167,14 @@ fn feature_of(scheme: &str) -> Option<(&'static str, bool)> {
 }
 
 const SHARD: &str = "shard:";
+const JDBC_POSTGRES: &str = "jdbc:postgresql";
+
+fn scheme_of(url: &str) -> Option<&str> {
+    if url.strip_prefix(JDBC_POSTGRES).is_some_and(|rest| rest.starts_with(':')) {
+        return Some(JDBC_POSTGRES);
+    }
+    Some(url.split_once(':')?.0).filter(|scheme| text::is_scheme(scheme))
+}
 
 fn one(url: &str, provider: Option<&CredentialsProvider>) -> Result<Arc<dyn Store>> {
     let (url, prefix) = prefixed::split(text::line(url)?)?;
@@ -179,8 +189,7 @@ fn without_prefix(url: &str, provider: Option<&CredentialsProvider>) -> Result<A
     if let Some(advice) = foreign_url_advice(url) {
         return Err(text::invalid(advice));
     }
-    let named = url.split_once(':').filter(|(scheme, _)| text::is_scheme(scheme));
-    let (scheme, _) = named.ok_or_else(|| {
+    let scheme = scheme_of(url).ok_or_else(|| {
         text::invalid(
             "the URL has no scheme. Use a URL such as sqlite:/var/lib/app/locks.db or \
              redis://localhost",
@@ -225,7 +234,7 @@ fn foreign_url_advice(url: &str) -> Option<&'static str> {
     let is_of_go = !url.contains("://")
         && !url.starts_with("sqlite:")
         && (url.contains("@tcp(") || url.contains("@unix("));
-    if url.starts_with("jdbc:") && !descriptors().iter().any(|kind| kind.has_scheme("jdbc")) {
+    if scheme_of(url) == Some("jdbc") && !descriptors().iter().any(|kind| kind.has_scheme("jdbc")) {
         Some("this is a JDBC URL. Remove the `jdbc:` prefix")
     } else if is_of_go {
         Some("this is a Go DSN. Add mysql:// at the start, and percent-encode the password")

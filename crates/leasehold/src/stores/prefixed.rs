@@ -18,6 +18,7 @@ use leasehold_system::Lifeline;
 use percent_encoding::{percent_decode_str, utf8_percent_encode};
 
 use leasehold_store::text::{PLAIN, invalid, is_rest_of_password};
+use leasehold_store::typos;
 
 pub(super) fn split(url: &str) -> Result<(Cow<'_, str>, Option<Key>)> {
     // If the `?` is part of a password, the store rejects the URL with an explanation.
@@ -30,6 +31,7 @@ pub(super) fn split(url: &str) -> Result<(Cow<'_, str>, Option<Key>)> {
         [one] => &one["prefix=".len()..],
         _ => return Err(invalid("`prefix` is set twice")),
     };
+    typos::check_name("prefix", prefix)?;
     let text = percent_decode_str(prefix).decode_utf8();
     let text = text.map_err(|_| invalid("`prefix` is not valid UTF-8 after percent-decoding"))?;
     let prefix = Key::new(&text).map_err(|_| {
@@ -224,6 +226,12 @@ impl Store for Prefixed {
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         let own = self.prefix.as_str();
         let keys = self.rewrite_error(self.store.keys(&[own, prefix].concat()).await)?;
+        Ok(keys.iter().filter_map(|key| self.without_prefix(key)).collect())
+    }
+
+    async fn all_keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        let own = self.prefix.as_str();
+        let keys = self.rewrite_error(self.store.all_keys(&[own, prefix].concat()).await)?;
         Ok(keys.iter().filter_map(|key| self.without_prefix(key)).collect())
     }
 

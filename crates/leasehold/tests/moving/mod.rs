@@ -1,5 +1,6 @@
 //! Moves between layouts of stores, judged by the answers that clients get before and after.
 
+mod closing;
 mod fleet;
 mod server;
 
@@ -33,6 +34,7 @@ fn options(flags: &str) -> TransferOptions {
     let mut it = TransferOptions::default();
     [it.overwrite, it.delete, it.merge, it.all_prefixes, it.force] =
         ["overwrite", "delete", "merge", "all", "force"].map(|flag| flags.contains(flag));
+    (it.is_final, it.rehearsal) = (flags.contains("final"), !flags.contains("final"));
     it
 }
 

@@ -134,7 +134,8 @@ async fn an_uncontended_lock_runs_few_statements() {
 async fn a_detached_lock_and_its_release_are_two_requests() {
     let server = Server::start();
     let (port, requests) = counting(&server).await;
-    let gateway = client(&format!("{}?sslmode=disable", server.url_on(port)));
+    let url = format!("{}?sslmode=disable", server.url_on(port));
+    let gateway = leasehold_scenes::node::quiet_client(&url);
     let mutex = gateway.mutex("k").unwrap();
     let mut spent = Vec::new();
     for _ in 0..3 {

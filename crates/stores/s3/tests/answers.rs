@@ -1,6 +1,6 @@
 //! The meaning of each answer. A wrong conflict or a wrong "no effect" would break the lock.
 
-use leasehold::{Effect, ErrorKind, Key};
+use leasehold::{Client, Effect, ErrorKind, Key, TransferOptions};
 use leasehold_register::{Register as _, ServerTime, Swapped, Value};
 use leasehold_s3::Bucket;
 use leasehold_store::failure::Failure;
@@ -131,4 +131,26 @@ async fn a_list_has_all_pages_and_only_recent_keys() {
     let listed = mock.bucket("s3", AWS).list("a/").await.unwrap();
     assert_eq!(listed.iter().map(|it| it.key.as_str()).collect::<Vec<_>>(), ["a/b", "a/c"]);
     assert!(mock.requests().iter().all(|request| request.path.contains("prefix=locks/a=2f")));
+}
+
+#[tokio::test]
+async fn a_move_sees_a_freeze_that_is_too_old_for_a_list() {
+    let mock = Mock::start().await;
+    let old = mock.client("s3", AWS);
+    old.freeze("deploy", "me", "the holidays", std::time::Duration::from_hours(100)).await.unwrap();
+    let names: Vec<_> = mock.state().objects.keys().cloned().collect();
+    mock.script(move |request| {
+        let object = |name: &String| {
+            let age = "<LastModified>2001-01-01T00:00:00Z</LastModified>";
+            let name = &name[name.find("locks/").unwrap()..];
+            format!("<Contents><Key>{name}</Key><Size>2000</Size>{age}</Contents>")
+        };
+        let page: String = names.iter().filter(|it| it.contains("deploy")).map(object).collect();
+        let listing = format!("<ListBucketResult>{page}</ListBucketResult>");
+        request.path.contains("list-type=2").then_some((200, String::new(), listing))
+    });
+    assert_eq!(old.store().keys("").await.unwrap(), []);
+    let (new, options) = (Client::open("memory:").unwrap(), TransferOptions::default());
+    let error = old.plan_transfer(&new, options, &[]).await.unwrap().check().await.unwrap_err();
+    assert!(error.to_string().contains("freezes on \"deploy\""), "{error}");
 }

@@ -16,7 +16,8 @@ async fn a_pair_is_two_writes_and_an_unseen_key_one_read() {
     let server = server();
     let [first, second] = [(); 2].map(|()| RegisterStore::new(like_http(&server)));
     for (store, unseen) in [(first, [1, 3]), (second, [1, 2])] {
-        let client = Client::builder().store(store.clone()).ttl(TTL).build().unwrap();
+        let client =
+            Client::builder().store(store.clone()).ttl(TTL).ignoring_closing().build().unwrap();
         let mutex = client.mutex("k").unwrap();
         for expected in [unseen, [0, 2], [0, 2]] {
             mutex.lock().await.unwrap().release().await.unwrap();

@@ -158,9 +158,9 @@ pub fn store(url: &str) -> Arc<dyn Store> {
     leasehold::stores::connect(&patient(url)).unwrap()
 }
 
-/// A client that sends no renewal during a test.
+/// A client that sends no renewal during a test, and does not check for a closed store.
 pub fn quiet_client(url: &str) -> Client {
-    Client::builder().url(&patient(url)).ttl(TTL).build().unwrap()
+    Client::builder().url(&patient(url)).ttl(TTL).ignoring_closing().build().unwrap()
 }
 
 /// A client whose holds pass from task to task, however slow this machine is.

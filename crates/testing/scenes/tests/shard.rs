@@ -75,11 +75,15 @@ async fn an_added_shard_takes_its_share_and_fences_grow() {
     let said = format!("{error:?}");
     assert!(said.contains("leasehold reshard") && !said.contains(PASSWORD), "{said}");
 
-    let gone = stores::shards(&url(three)).unwrap().adopt().await.unwrap();
-    assert_eq!(gone, Vec::<String>::new());
-    // The old client still holds the key. Only the fence tells the two holders apart.
+    let (shards, first) = (stores::shards(&url(three)).unwrap(), before.fence());
+    assert_eq!(shards.adopt().await.unwrap_err().kind(), ErrorKind::InProgress);
+    before.release().await.unwrap();
+    assert_eq!(shards.adopt().await.unwrap(), Vec::<String>::new());
     let after = lock(&new, &key).await.unwrap();
-    assert!(after.fence() > before.fence());
+    let second = after.fence();
+    assert!(second > first);
+    after.release().await.unwrap();
+    assert_eq!(lock(&old, &key).await.unwrap_err().kind(), ErrorKind::Invalid);
     for number in 0..100 {
         let key = Key::new(&format!("reports/{number}")).unwrap();
         let (was, is) = (old.store().shard_of(&key), new.store().shard_of(&key));
@@ -88,11 +92,10 @@ async fn an_added_shard_takes_its_share_and_fences_grow() {
 
     let error = lock(&client(two), &key).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Invalid, "{error:?}");
-    let gone = stores::shards(&url(two)).unwrap().adopt().await.unwrap();
+    let gone = stores::shards(&url(two)).unwrap().adopt_from(Some(&shards), false).await.unwrap();
     assert_eq!(gone, [format!("redis://127.0.0.1:{}/0", servers[2].port())]);
-    drop(before);
     let back = lock(&client(two), &key).await.unwrap();
-    assert!(back.fence() > after.fence());
+    assert!(back.fence() > second);
 }
 
 /// Two clients want keys of several shards in opposite orders. They would wait for each other if
@@ -145,7 +148,8 @@ async fn postgres_servers_are_shards_too() {
     let last = held.remove(1);
     let fence = last.fence();
     assert_eq!(last.release().await.unwrap(), Released::Held);
-    stores::shards(&url(&urls[..1])).unwrap().adopt().await.unwrap();
+    let [old, new] = [&urls[..], &urls[..1]].map(|urls| stores::shards(&url(urls)).unwrap());
+    new.adopt_from(Some(&old), false).await.unwrap();
     let moved = lock(&self::client(&urls[..1]), &names[1]).await.unwrap();
     assert!(moved.fence() > fence);
 }

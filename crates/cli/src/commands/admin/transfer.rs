@@ -1,7 +1,8 @@
 //! `leasehold move`: migrates records and fencing tokens to another store.
 
 use std::fmt::Write as _;
-use std::io::{self, Write as _};
+use std::fs::File;
+use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use leasehold::{
@@ -19,6 +20,14 @@ use crate::output::{Output, printable};
 const COLUMNS: [&str; 6] = ["copy", "overwrite", "delete", "present", "keep", "skip"];
 
 pub(crate) async fn transfer(args: &MoveArgs, common: &Common, output: Output) -> exit::Result {
+    if args.reopen {
+        return reopen(common, output).await;
+    }
+    if !(args.is_final || args.rehearsal || args.dry_run || args.restore.is_some()) {
+        let message = "choose the kind of move. Pass --final to close the old store to its \
+                       clients, or --rehearsal to copy its records and keep using it";
+        return Err(Failure::new(exit::USAGE, message));
+    }
     let (from, to, plan) = Box::pin(plan(args, common)).await?;
     let rows = plan.rows();
     output.note(format_args!("plan for moving from {from} to {to}"));
@@ -65,7 +74,29 @@ pub(crate) async fn transfer(args: &MoveArgs, common: &Common, output: Output) -
              resource",
         );
     }
+    if done.is_some() && args.is_final {
+        output.note(format_args!("{from} is closed. Start the clients with {to}"));
+    }
     ended.map(|_| Outcome::OK)
+}
+
+async fn reopen(common: &Common, output: Output) -> exit::Result {
+    let client = plain_client(common)?;
+    let state = if client.reopen().await? { "is open again" } else { "was not closed" };
+    output.note(format_args!("{} {state}", client.store()));
+    Ok(Outcome::OK)
+}
+
+fn read_undo_file(path: &Path) -> io::Result<String> {
+    let (file, limit) = (File::open(path)?, TransferPlan::MAX_UNDO_BYTES as u64);
+    let mut bytes = Vec::new();
+    // A pipe has no length, so also limit the read.
+    if file.metadata()?.len() > limit
+        || file.take(limit + 1).read_to_end(&mut bytes)? as u64 > limit
+    {
+        return Err(io::Error::other(format!("it exceeds the limit of {} MiB", limit >> 20)));
+    }
+    leasehold::internal::input::decode(&bytes)
 }
 
 /// Returns the source's name, the target's name and the plan.
@@ -82,13 +113,13 @@ async fn plan(args: &MoveArgs, common: &Common) -> Result<(String, String, Trans
         .transpose()?;
     let mut options = TransferOptions::default();
     (options.overwrite, options.allow_lower_fences) = (args.overwrite, args.allow_lower_fences);
+    (options.is_final, options.rehearsal) = (args.is_final, args.rehearsal);
     (options.delete, options.merge) = (args.delete, args.merge);
     (options.all_prefixes, options.force) = (args.all_prefixes, args.force);
     if let Some(file) = &args.restore {
         let (new, name) =
             (new.map_or_else(|| plain_client(common), Ok)?, file.display().to_string());
-        let text = std::fs::read(file).and_then(|bytes| leasehold::internal::input::decode(&bytes));
-        let text = text.map_err(|error| {
+        let text = read_undo_file(file).map_err(|error| {
             let advice = "Pass the path of an undo file saved by `leasehold move`";
             Failure::new(exit::USAGE, format!("cannot read {name}: {error}. {advice}"))
         })?;
@@ -110,10 +141,20 @@ async fn apply_plan(
     undo_file: &mut Option<PathBuf>,
 ) -> Result<Option<Transferred>, Failure> {
     plan.check().await?;
+    let undo = plan.undo();
+    let is_too_large = undo.as_ref().is_some_and(|it| it.len() > TransferPlan::MAX_UNDO_BYTES);
+    if is_too_large && !args.force {
+        let message = format!(
+            "this move could not be undone, because its undo file would exceed the limit of {} \
+             MiB. Move to an empty store, or back the new store up and pass --force",
+            TransferPlan::MAX_UNDO_BYTES >> 20
+        );
+        return Err(Failure::new(exit::USAGE, message));
+    }
     if args.dry_run {
         return Ok(None);
     }
-    if let Some(text) = plan.undo() {
+    if let Some(text) = undo.filter(|_| !is_too_large) {
         *undo_file = match &args.undo_file {
             Some(file) => Some(save_as_requested(file, &text)?),
             None => save_anywhere(&text),

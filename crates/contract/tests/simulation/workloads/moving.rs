@@ -18,8 +18,17 @@ async fn move_and_compare(run: &Run, judge: &Judge) -> Result<()> {
     let client = |store| Client::builder().shared_store(store).owner("an operator").build();
     let old = client(run.store(Peer::default()))?;
     let new = client(run.link(Peer::default(), run.plan.shards))?;
-    old.transfer_to(&new, TransferOptions::default()).await?;
+    let mut options = TransferOptions::default();
+    options.is_final = old.store().guarantees().has(Property::Records);
+    options.rehearsal = !options.is_final;
+    old.transfer_to(&new, options).await?;
     run.journal.reach("Client::transfer_to");
+    if options.is_final {
+        let late = old.mutex("a")?.try_lock().await;
+        judge.check(Rule::MoveKeepsAll, late.is_err(), format_args!("the old store gave {late:?}"));
+        judge.check(Rule::MoveKeepsAll, old.reopen().await?, format_args!("it was not closed"));
+        run.journal.reach("Client::reopen");
+    }
     wipe_and_restore(run, &new).await?;
     for (key, left) in old.store().records("").await? {
         // Each shard has lists of its own, so only the answers about them can be compared.
@@ -44,7 +53,7 @@ async fn move_and_compare(run: &Run, judge: &Judge) -> Result<()> {
 /// An operator insists on a move from an empty store, and then takes it back.
 async fn wipe_and_restore(run: &Run, new: &Client) -> Result<()> {
     let mut options = TransferOptions::default();
-    (options.delete, options.force) = (true, true);
+    (options.delete, options.force, options.rehearsal) = (true, true, true);
     let plan = Client::open("memory:")?.plan_transfer(new, options, &[]).await?;
     let Some(undo) = plan.undo() else { return Ok(()) };
     plan.apply().await?;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use leasehold_core::Key;
 use leasehold_store::error::{ErrorKind, Result};
+use leasehold_store::input::printable;
 use leasehold_store::property::Property;
 
 use super::diff::{Action, Diff, Request, Step};
@@ -13,8 +14,10 @@ use super::inventory::{Entry, Inventory, Role};
 use super::options::{format_names, rejection};
 use super::probe::PROBE_KEY;
 use super::summaries::key_of;
+use crate::client::Client;
 use crate::clock;
 use crate::records::JOBS;
+use crate::stores::gate;
 use crate::why::REPORT_BOARD_PREFIX;
 
 /// How long a copy may outlive its original, because stores round retention times.
@@ -22,26 +25,42 @@ const RETENTION_SLACK: Duration = Duration::from_mins(2);
 /// A store without a clock, such as etcd, may extend a record's retention by this factor.
 const MAX_RETENTION_FACTOR: u32 = 5;
 
+/// A client that finds the store closed releases its grant at once, so one listing that shows a lock
+/// does not prove that the store is in use.
+const MAX_LISTINGS: usize = 3;
+const LISTING_INTERVAL: Duration = Duration::from_millis(300);
+
 pub(super) async fn ensure_unlocked(request: &Request) -> Result<()> {
     // Locks under excluded prefixes may stay in the new store only if its tokens follow its clock.
     // Otherwise the tokens are raised by an offset, which also affects all longer prefixes.
     let follows_clock = request.new.store().guarantees().has(Property::FencesSurviveDataLoss);
     for (client, may_share) in [(request.old.as_ref(), true), (Some(&request.new), follows_clock)] {
         let Some(client) = client else { continue };
-        let keys = client.store().keys("").await?;
         let is_of_others = |key: &str| request.excluded.iter().any(|it| key.starts_with(it));
-        // Ignore a probe lock left by a killed transfer, and a client's last contention report.
-        let is_no_lock = |key: &str| key.ends_with(PROBE_KEY) || key.contains(REPORT_BOARD_PREFIX);
-        let counts = |key: &&str| !(is_no_lock(key) || (may_share && is_of_others(key)));
-        if let Some(held) = format_names(keys.iter().map(Key::as_str).filter(counts)) {
+        ensure_no_locks(client, |key| !(may_share && is_of_others(key.as_str()))).await?;
+    }
+    Ok(())
+}
+
+/// Fails if a key that `counts` is held, awaited or frozen.
+pub(super) async fn ensure_no_locks(client: &Client, counts: impl Fn(&Key) -> bool) -> Result<()> {
+    // Ignore a probe lock left by a killed transfer, and a client's last contention report.
+    let is_no_lock = |key: &str| key.ends_with(PROBE_KEY) || key.contains(REPORT_BOARD_PREFIX);
+    let mut listings = 0;
+    loop {
+        let mut keys = client.store().all_keys("").await?;
+        keys.retain(|key| !is_no_lock(key.as_str()) && counts(key));
+        let Some(held) = format_names(keys.iter().map(Key::as_str)) else { return Ok(()) };
+        listings += 1;
+        if listings == MAX_LISTINGS {
             let detail = format!(
-                "it has locks or freezes on {held}. Stop its clients, and wait until `leasehold \
-                 ls` is empty"
+                "it has locks or freezes on {held}. Stop its clients, lift the freezes, and wait \
+                 until `leasehold ls` is empty"
             );
             return Err(rejection(client, ErrorKind::InProgress, detail));
         }
+        clock::sleep_until(clock::now() + LISTING_INTERVAL).await;
     }
-    Ok(())
 }
 
 /// The first problem with a plan, and how to fix it.
@@ -49,7 +68,32 @@ pub(super) fn objection(request: &Request, diff: &Diff) -> Option<String> {
     nesting(request, diff)
         .or_else(|| other_fleets(request, diff))
         .or_else(|| wrong_url(request, diff).filter(|_| !request.options.force))
+        .or_else(|| wrong_closure(request, diff).filter(|_| !request.options.force))
         .or_else(|| missing_option(request, diff))
+}
+
+/// The new store of an earlier move is where the fleet's current records are.
+fn wrong_closure(Request { old, new, options, .. }: &Request, diff: &Diff) -> Option<String> {
+    let (old, new) = (old.as_ref()?.store(), new.store());
+    if let Some(closed) = diff.source.closure(&gate::layout(old.as_ref()))
+        && closed.to != new.to_string()
+    {
+        return Some(format!(
+            "the clients of {old} have already moved to {}, so its records are out of date. Move \
+             from that store instead, or pass --force",
+            printable(&closed.to)
+        ));
+    }
+    let closed = diff.target.closure(&gate::layout(new.as_ref())).filter(|_| options.is_final)?;
+    let is_empty = diff.moving(&diff.source).next().is_none();
+    let is_known = [old.to_string(), new.to_string()].contains(&closed.to);
+    (is_empty && !is_known).then(|| {
+        format!(
+            "its clients have moved to {}, and the old store {old} is empty. Check the URL, or \
+             pass --force",
+            printable(&closed.to)
+        )
+    })
 }
 
 fn keys<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Option<String> {

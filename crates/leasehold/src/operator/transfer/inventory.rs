@@ -20,6 +20,7 @@ use crate::records::{
 };
 use crate::session::Handle;
 use crate::stores::Shards;
+use crate::stores::gate::{CLOSED, Closed};
 
 /// A store lists this key under every prefix that has a fencing token offset.
 const FENCE_OFFSET_KEY: &str = "leasehold:fences";
@@ -81,7 +82,9 @@ impl Entry {
         let role = match prefix_len.map(|at| &text[at..]) {
             None if is_of_user || !text.starts_with("leasehold:") => Role::Work,
             Some(name) if name.starts_with(PAUSE_OF) || name.starts_with(NEWEST_OF) => Role::Work,
-            Some(name) if name.starts_with(WAITER_OF) || name == DEPARTURE => Role::Local,
+            Some(name) if name.starts_with(WAITER_OF) || [DEPARTURE, CLOSED].contains(&name) => {
+                Role::Local
+            }
             Some(_) if text == Shards::LIST => Role::Local,
             Some(_) if is_summary => Role::Summary,
             _ => Role::Report,
@@ -145,6 +148,14 @@ impl Inventory {
     pub(super) fn fleets(&self) -> impl Iterator<Item = &str> {
         let of_records = self.entries.iter().filter_map(Entry::fleet);
         of_records.chain(self.offsets.iter().map(String::as_str)).filter(|it| !it.is_empty())
+    }
+
+    /// The record that closes this store to clients with this layout.
+    pub(super) fn closure(&self, layout: &[String]) -> Option<Closed> {
+        let records = self.entries.iter().filter(|it| it.key.as_str() == CLOSED);
+        let mut closures =
+            records.filter_map(|it| serde_json::from_slice::<Closed>(&it.value).ok());
+        closures.find(|it| it.excludes(layout))
     }
 
     /// The departure record of each shard that the fleet has left.

@@ -11,6 +11,11 @@ const MAX_NAMES_IN_ERROR: usize = 5;
 #[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command")]
 pub struct TransferOptions {
+    /// Close the old store, so that its clients are rejected until a final move leads back to it.
+    /// Either this or `rehearsal` must be set.
+    pub is_final: bool,
+    /// Only copy, and keep using the old store.
+    pub rehearsal: bool,
     /// Replace records in the new store that differ.
     pub overwrite: bool,
     /// Delete records that only the new store has, for example after a rehearsal.

@@ -28,7 +28,8 @@ fn prober(shard: &Handle) -> Result<Client> {
     let store = Arc::clone(shard.store());
     let ttl = store.guarantees().min_ttl.max(Duration::from_secs(5));
     let owner = format!("leasehold move {:016x}", random::seed());
-    Client::builder().shared_store(store).ttl(ttl).owner(owner.as_str()).history(false).build()
+    let builder = Client::builder().shared_store(store).ttl(ttl).owner(owner.as_str());
+    builder.history(false).ignoring_closing().build()
 }
 
 /// Returns each shard's highest fencing token. Prefixes in `offsets` have separate tokens.

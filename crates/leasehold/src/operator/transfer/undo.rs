@@ -15,6 +15,8 @@ use crate::records::{self, millis};
 
 pub(super) const ATTEMPT: &str = "restore records from an undo file";
 const KIND: &str = "undo/1";
+/// A restore keeps all records in memory.
+pub(super) const MAX_MIB: usize = 256;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Undo {
@@ -68,6 +70,10 @@ pub(super) fn text(store: &str, steps: &[Step]) -> Option<String> {
 
 impl Undo {
     pub(super) fn parse(text: &str) -> Result<Self> {
+        if text.len() > MAX_MIB << 20 {
+            let detail = format!("it exceeds the limit of {MAX_MIB} MiB. Check the file's path");
+            return Err(Error::new(ErrorKind::Invalid, ATTEMPT, detail));
+        }
         match records::parse(text.as_bytes(), KIND) {
             Ok(Some(undo)) => Ok(undo),
             Err((ErrorKind::Corrupt, detail)) => Err(corrupt_error(detail)),

@@ -35,7 +35,7 @@ struct ShardList {
 
 pub(super) struct Shard {
     pub(super) store: Arc<dyn Store>,
-    /// The sorted names of all shards.
+    /// The sorted names of all shards. It is empty while resharding, which must ignore the lists.
     pub(super) list: Arc<[String]>,
     /// All shards, sorted by name.
     all: Arc<[Arc<dyn Store>]>,
@@ -52,6 +52,10 @@ impl Shard {
         Self { store, list: Arc::clone(list), all: Arc::clone(all), agreed: Mutex::default() }
     }
 
+    pub(super) fn unchecked(store: Arc<dyn Store>) -> Self {
+        Self::new(store, &Arc::default(), &Arc::default())
+    }
+
     /// Returns the store, or fails if it has a different list. Requests that start or read
     /// something need this check, but requests for existing claims do not.
     pub(super) async fn agreed(&self) -> Result<&Arc<dyn Store>> {
@@ -60,7 +64,7 @@ impl Shard {
 
     async fn agreed_at(&self, now: Moment) -> Result<&Arc<dyn Store>> {
         let last = *self.agreed.lock();
-        if last.is_none_or(|at| now.since(at) >= RECHECK_INTERVAL) {
+        if !self.list.is_empty() && last.is_none_or(|at| now.since(at) >= RECHECK_INTERVAL) {
             self.compare().await?;
             *self.agreed.lock() = Some(now);
         }
@@ -100,8 +104,8 @@ impl Shard {
         Err(self.error(ErrorKind::Invalid, detail))
     }
 
-    pub(super) async fn known(&self) -> Result<Vec<String>> {
-        Ok(self.read(&self.store).await?.0.map(|known| known.shards).unwrap_or_default())
+    pub(super) async fn known(&self) -> Result<Option<Vec<String>>> {
+        Ok(self.read(&self.store).await?.0.filter(|known| known.agreed).map(|known| known.shards))
     }
 
     pub(super) async fn adopt(&self) -> Result<()> {

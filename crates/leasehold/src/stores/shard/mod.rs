@@ -6,7 +6,6 @@ mod store;
 use std::fmt;
 use std::sync::Arc;
 
-use futures::future::{join_all, try_join_all};
 use leasehold_core::{Key, shard};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::property::{Properties, Property};
@@ -68,28 +67,26 @@ impl Shards {
         Ok(Self { members, router, is_part: false })
     }
 
-    /// Makes these stores the shards that all clients must use, and returns the names of the
-    /// removed shards. Clients with a different list stop acquiring new locks within a minute.
-    ///
-    /// # Cancel safety
-    ///
-    /// If the future is dropped, only some shards may have the new list. Call it again.
-    ///
-    /// # Errors
-    ///
-    /// Fails if a request to any shard fails. Some shards may then have the new list.
-    pub async fn adopt(&self) -> Result<Vec<String>> {
-        // Write nothing until every shard has responded.
-        let known = try_join_all(self.members.iter().map(|member| member.known())).await?;
-        join_all(self.members.iter().map(|member| member.adopt()))
-            .await
-            .into_iter()
-            .collect::<Result<()>>()?;
-        let mut gone: Vec<String> = known.into_iter().flatten().collect();
-        gone.retain(|name| !self.members[0].list.contains(name));
-        gone.sort_unstable();
-        gone.dedup();
-        Ok(gone)
+    /// Like [`Shards::new`], but ignores the lists on the stores. `names` determine the routing.
+    pub(crate) fn unchecked(names: &[String], stores: Vec<Arc<dyn Store>>) -> Self {
+        let members = stores.into_iter().map(Shard::unchecked).map(Arc::new).collect();
+        Self { members, router: shard::Shards::new(names), is_part: false }
+    }
+
+    /// Returns each store with its name in the shard list.
+    pub(crate) fn servers(&self) -> Vec<(String, Arc<dyn Store>)> {
+        let stores = self.members.iter().map(|member| Arc::clone(&member.store));
+        stores.map(|store| (name(&store.to_string()), store)).collect()
+    }
+
+    /// Returns the binding shard list on `store`.
+    pub(crate) async fn list_of(store: &Arc<dyn Store>) -> Result<Option<Vec<String>>> {
+        Shard::unchecked(Arc::clone(store)).known().await
+    }
+
+    /// Makes these shards the binding list on `store`.
+    pub(crate) async fn write_list(&self, store: &Arc<dyn Store>) -> Result<()> {
+        Shard::new(Arc::clone(store), &self.members[0].list, &Arc::default()).adopt().await
     }
 
     fn member(&self, key: &Key) -> &Arc<Shard> {
@@ -120,8 +117,10 @@ impl Shards {
 
 /// Splits `URL,URL,…`, but only at commas before a scheme, because a URL may list several hosts.
 pub(super) fn urls(text: &str) -> Vec<&str> {
-    let begins =
-        |rest: &str| rest.split_once("://").is_some_and(|(scheme, _)| is_scheme(scheme.trim()));
+    let begins = |rest: &str| {
+        let scheme = rest.split_once("://").map(|(scheme, _)| scheme.trim());
+        scheme.is_some_and(|scheme| is_scheme(scheme.trim_start_matches("jdbc:")))
+    };
     let commas = text.match_indices(',').map(|(at, _)| at).filter(|at| begins(&text[at + 1..]));
     let mut from = 0;
     let mut urls: Vec<_> =
@@ -131,7 +130,7 @@ pub(super) fn urls(text: &str) -> Vec<&str> {
 }
 
 /// A store's URL without the user, which may differ between clients.
-fn name(shown: &str) -> String {
+pub(super) fn name(shown: &str) -> String {
     let Some((scheme, rest)) = shown.split_once("://") else { return shown.to_owned() };
     let (authority, place) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     let hosts = authority.rsplit('@').next().unwrap_or_default();
