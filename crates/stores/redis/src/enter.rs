@@ -10,6 +10,7 @@ use leasehold_store::error::{Error, Result};
 use leasehold_store::random;
 
 use super::arg_buffer::ArgBuffer;
+use super::confirm::Confirm;
 use super::inbox::channel_name;
 use super::late::InFlightRequest;
 use super::servers::{RENEW_BATCH, Subscription};
@@ -251,10 +252,15 @@ impl Redis {
             if enter != Enter::Stay {
                 route.admit(claim.is_unless_recorded()).await?;
             }
+            // Nobody repeats a freeze's request, so even its place in the queue must last.
+            let is_freeze = terms.confirm() == Confirm::Freeze && enter != Enter::Try;
+            let lasts = |entered: &Entered| match entered {
+                Entered::Behind(_) => is_freeze,
+                other => matches!(other, Entered::Held(_)),
+            };
             let enter = (&*scripts::ENTER, names, arguments);
-            let held = |entered: &Entered| matches!(entered, Entered::Held(_));
             let read = |response| answers::entered(response, route.quarantine());
-            route.run_confirmed(terms.confirm(), enter, read, held).await
+            route.run_confirmed(terms.confirm(), enter, read, lasts).await
         });
         response.await
     }

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use leasehold::{Claimed, Delivery};
-use leasehold_scenes::node::quiet_client;
+use leasehold::{Claimed, Client, Delivery};
+use leasehold_scenes::node::{key, quiet_client};
 use leasehold_testbed::{Redis, RedisSentinel};
 
 use crate::{Node, ahead, claim, held_in_the_end, soon};
@@ -14,24 +14,29 @@ use crate::{Node, ahead, claim, held_in_the_end, soon};
 async fn whatever_is_confirmed_during_a_failover_survives_it() {
     let servers = RedisSentinel::start(&Redis::options());
     let _second_replica = servers.add_slow_replica();
-    let client = quiet_client(&servers.url());
-    client.mutex("connect").unwrap().lock().await.unwrap();
+    // A client does not restore a detached lock with this TTL.
+    let client = Client::builder().url(&servers.url()).ttl(Duration::from_mins(5)).build().unwrap();
+    let _busy = client.mutex("busy").unwrap().lock().await.unwrap();
     servers.start_planned_failover();
     servers.until_promoted(1);
     let (id, mutex) = (client.idempotency_key("id").unwrap(), client.mutex("detached").unwrap());
-    let (paid, claimed, frozen) = soon(futures::future::join3(
+    let freeze = |key| client.freeze(key, "al", "a reason", Duration::from_hours(1));
+    let (paid, claimed, frozen, queued) = soon(futures::future::join4(
         id.run(async |_| Ok::<_, leasehold::Error>("paid".to_owned())),
         client.claim(&mutex, None, std::future::pending()),
-        client.freeze("frozen", "al", "a reason", Duration::from_hours(1)),
+        freeze("free"),
+        freeze("busy"),
     ))
     .await;
     assert_eq!(paid.unwrap(), "paid");
     assert!(matches!(claimed, Ok(Claimed::Held(..))), "{claimed:?}");
-    frozen.unwrap();
-    // These are read at once, because a process that has exited restores nothing.
-    let new = &servers.servers()[1];
-    assert!(new.holder("detached").is_some() && new.holder("frozen").is_some());
-    let replay = quiet_client(&new.url()).idempotency_key("id").unwrap().attempt().await;
+    frozen.and(queued).unwrap();
+    let new = quiet_client(&servers.servers()[1].url());
+    for (name, claims) in [("detached", 1), ("free", 1), ("busy", 2)] {
+        let line = new.store().inspect(&key(name)).await.unwrap();
+        assert_eq!(line.holders.len() + line.waiters.len(), claims, "{name}: {line:?}");
+    }
+    let replay = new.idempotency_key("id").unwrap().attempt().await;
     assert!(matches!(replay, Ok(Delivery::Done(_))), "{replay:?}");
 }
 
