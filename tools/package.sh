@@ -102,6 +102,8 @@ make_debian_package() {
     size=$(du -sk "$tree" | cut -f1)
     cp LICENSE-MIT "$tree/usr/share/doc/leasehold/copyright"
     mkdir "$tree/DEBIAN"
+    # For `dpkg --verify` and debsums.
+    (cd "$tree" && find usr -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum >DEBIAN/md5sums)
     cat >"$tree/DEBIAN/control" <<CONTROL
 Package: leasehold
 Version: $version

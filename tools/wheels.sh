@@ -52,5 +52,7 @@ esac
 for crate in python cli; do
     python3 tools/licences.py "leasehold-$crate" "$target" >"crates/$crate/LICENSE-THIRD-PARTY"
     LEASEHOLD_WHEELS_MESSAGES=$copy/messages CARGO=$PWD/tools/wheels.sh "$tools/bin/maturin" build \
-        "${options[@]}" --features all-stores --manifest-path "crates/$crate/Cargo.toml" --out "$out"
+        "${options[@]}" --features all-stores --manifest-path "crates/$crate/Cargo.toml" --out "$copy/wheels"
 done
+python3 tools/package/strip_build_path.py . "$copy"/wheels/*.whl
+mv "$copy"/wheels/*.whl "$out"

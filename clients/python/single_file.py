@@ -38,6 +38,9 @@ def main() -> None:
     texts: dict[str, str] = {}
     add("__init__", texts, {})
     _, about, exports = texts.pop("__init__").split('"""')
+    for line in (PACKAGE.parent / "LICENSE-MIT").read_text().splitlines():
+        print(f"# {line}".rstrip())
+    print("#\n# SPDX-License-Identifier: MIT OR Apache-2.0\n")
     print(f'"""{about}"""\n\nfrom __future__ import annotations{exports}')
     for name, text in texts.items():
         print(f"\n# {name}.py\n{text}")

@@ -1,12 +1,18 @@
 #!/bin/sh
 # Installs the program leasehold, its manual and its completions from a release. It needs no root.
-#     sh install.sh                      into ~/.local
-#     PREFIX=/usr/local sh install.sh    into this folder
 set -eu
 
 # tools/publish.sh fills these in.
 version='@VERSION@'
 downloads='@DOWNLOADS@'
+
+usage() {
+    cat <<USAGE
+Installs leasehold $version, with its manual and shell completions. It takes no arguments.
+    sh install.sh                      into ~/.local
+    PREFIX=/usr/local sh install.sh    into this folder
+USAGE
+}
 
 stop() {
     printf 'install.sh: %s\n' "$1" >&2
@@ -24,6 +30,11 @@ checksum() {
 
 # A function, so that a script that is cut off in a pipe does nothing.
 main() {
+    case $#:${1-} in
+        0:) ;;
+        1:-h | 1:--help) usage && return ;;
+        *) usage >&2 && exit 64 ;;
+    esac
     prefix=${PREFIX:-$HOME/.local}
     case $prefix in /*) ;; *) prefix=$PWD/$prefix ;; esac
     system=$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m)
@@ -64,4 +75,4 @@ main() {
     esac
 }
 
-main
+main "$@"

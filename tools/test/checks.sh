@@ -108,6 +108,11 @@ installer() {
     export RELEASE_FILES=$home/files DPKG_DEB_COMPRESSOR_TYPE=none
     tools/package.sh "${CARGO_TARGET_DIR:-target}/debug/leasehold"
     tools/publish.sh gather "file://$RELEASE_FILES"
+    PREFIX=$home/good sh "$RELEASE_FILES/install.sh" --help
+    [[ ! -e $home/good ]]
+    dpkg-deb --raw-extract "$RELEASE_FILES"/leasehold_*.deb "$home/deb"
+    (cd "$home/deb" && md5sum --check --quiet DEBIAN/md5sums)
+    rm -r "$home/deb"
     PREFIX=$home/good sh "$RELEASE_FILES/install.sh"
     "$home/good/bin/leasehold" run k --store "sqlite:$home/locks.db" -- echo "the installed program works"
     [[ -e $home/good/share/man/man1/leasehold-run.1.gz ]]

@@ -74,6 +74,7 @@ class OptionsTest(SiteTest):
         maker = pathlib.Path(leasehold_client.__file__).parent.parent / "single_file.py"
         code = subprocess.check_output([sys.executable, "-B", maker], text=True)
         ast.parse(code, feature_version=(3, 9))
+        self.assertIn("# Permission is hereby granted", code[:200])
         use = """if True:
             import sys, leasehold_client as single
             with single.Client(sys.argv[1]).lock("single") as held:
