@@ -2,14 +2,13 @@
 
 use std::process::Command;
 
-use crate::lab::{LEASEHOLD, Lab, Process, take_first_lock_at};
+use crate::lab::{LEASEHOLD, Lab, Process, take_first_lock};
 
 const PAGE: &str = include_str!("../../stores/sqlite/README.md");
 
 #[test]
 fn the_first_lock_of_the_page_is_granted() {
-    let lab = Lab::new();
-    take_first_lock_at(PAGE, "/var/lib", lab.path("lib").to_str().unwrap());
+    take_first_lock(PAGE, |url, _| url.to_owned());
 }
 
 /// Runs the commands of the section that the error names.
@@ -43,7 +42,9 @@ fn a_file_below_a_tilde_opens_and_is_never_made() {
     let lab = Lab::new();
     let run = |store: &str| lab.run(&["run", "k", "--store", store, "--", "true"]);
     assert_eq!(run("sqlite:~/locks.db").code, Some(64));
-    let made = run("sqlite:./~/locks.db");
-    assert!(made.code == Some(0) && made.stderr.contains("created a new directory"), "{made:?}");
+    let missing = run("sqlite:./~/locks.db");
+    assert!(missing.code == Some(64) && missing.stderr.contains("does not exist"), "{missing:?}");
+    std::fs::create_dir(lab.path("~")).unwrap();
+    assert_eq!(run("sqlite:./~/locks.db").code, Some(0));
     assert_eq!(run("sqlite:~/locks.db").code, Some(0));
 }

@@ -94,10 +94,10 @@ fn create(path: &Path) -> Result<(), Failure> {
         .map_err(|error| creation_failure("create a file in", directory, error))
 }
 
-/// Creates the directory (mode 0700) for a file that does not exist yet.
+/// Creates the default directory (mode 0700) for a file that does not exist yet.
 ///
-/// A typo in the path leads to a separate store, so creating any directory other than the
-/// default one logs a warning.
+/// Any other directory must exist, because a typo or a missing mount would otherwise lead to a
+/// separate store.
 pub fn prepare_directory(file: &Path) -> Result<(), Failure> {
     let directory = file.parent().unwrap_or(Path::new("/"));
     let is_default = config::path_of("sqlite:").is_ok_and(|it| it.parent() == Some(directory));
@@ -107,17 +107,15 @@ pub fn prepare_directory(file: &Path) -> Result<(), Failure> {
     if !matches!(directory.try_exists(), Ok(false)) {
         return Ok(());
     }
-    let made = files::create_private_directory(directory);
-    made.map_err(|error| creation_failure("create the directory", directory, error))?;
     if !is_default {
-        let users = if files::HAVE_MODES { ", private to this user" } else { "" };
-        tracing::warn!(
-            ?directory,
-            "created a new directory for the SQLite file{users}. If the path has a typo or a \
-             mount is missing, other processes will not see these locks"
+        let detail = format!(
+            "the directory {} does not exist. Correct the path, or mount or create the directory",
+            directory.display()
         );
+        return Err(Failure::new(ErrorKind::Invalid, detail));
     }
-    Ok(())
+    files::create_private_directory(directory)
+        .map_err(|error| creation_failure("create the directory", directory, error))
 }
 
 /// Under `sudo -E`, root could create the default directory in another user's home. Only root could

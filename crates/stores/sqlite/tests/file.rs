@@ -56,11 +56,11 @@ fn the_default_files_are_for_this_user_alone() {
 }
 
 #[tokio::test]
-async fn a_missing_directory_is_made_for_this_user_alone() {
+async fn a_missing_directory_is_rejected() {
     let root = tempfile::tempdir().unwrap();
     let directory = root.path().join("app/locks");
-    open(&directory.join("l.db")).await;
-    assert_eq!([mode(&directory), mode(&root.path().join("app"))], [0o700; 2]);
+    assert_eq!(refusal(&directory.join("l.db")).await.kind(), ErrorKind::Invalid);
+    assert!(!root.path().join("app").exists());
     // The target of a link may be a mount that is missing.
     let (link, mount) = (root.path().join("link"), root.path().join("mount"));
     std::os::unix::fs::symlink(&mount, &link).unwrap();

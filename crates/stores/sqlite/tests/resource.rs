@@ -230,9 +230,11 @@ fn several_handles_of_a_ledger_wait_for_each_other() {
 }
 
 #[test]
-fn a_ledger_gets_its_directory_and_refuses_a_newer_format() {
+fn a_ledger_rejects_a_missing_directory_or_newer_format() {
     let home = tempfile::tempdir().unwrap();
-    let path = home.path().join("new/directory/fences.db");
+    let missing = SqliteLedger::open(&home.path().join("new/fences.db")).unwrap_err();
+    assert_eq!(missing.kind(), ErrorKind::Invalid);
+    let path = home.path().join("fences.db");
     let running = SqliteLedger::open(&path).unwrap();
     running.advance_blocking("r", Fence::new(7)).unwrap();
     let newer = "CREATE TABLE leasehold_fences_format AS SELECT 2 AS format";

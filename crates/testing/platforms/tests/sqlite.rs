@@ -175,6 +175,7 @@ async fn a_store_with_a_long_path_excludes_and_wakes() {
     // the real path of a much longer name.
     let deep =
         folder.path().join("d".repeat(248 - folder.path().to_str().unwrap().chars().count()));
+    std::fs::create_dir(&deep).unwrap();
     let url = url(&deep.join("locks.db"));
     let first = client(&url);
     let guard = lock(&first).await;
