@@ -27,7 +27,7 @@ const CODE_MEANINGS: [(u8, &str); 19] = [
          payload; retrying will not help",
     ),
     (UNAVAILABLE, "the store is unreachable or unusable; retrying may help"),
-    (INTERNAL, "internal error"),
+    (INTERNAL, "internal error, or the command's background processes did not finish"),
     (BUSY, "the lock or permit was not available, and you chose not to wait"),
     (DENIED, "the store rejected the credentials or the request"),
     (CONFIG, "invalid value in the environment or the configuration file"),

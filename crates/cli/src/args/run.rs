@@ -127,10 +127,12 @@ resource check the fencing token in the same transaction as each write.
   - leasehold and its watchdog process, the guardian, are killed at the same moment (except on
     Windows).
 
-If CMD exits and leaves processes running, they receive TERM after a tenth of --grace and KILL
-one --grace later, and then the lock is released. If a signal killed CMD, TERM is sent
-immediately, except to processes that received the same signal. To keep a daemon running, start
-it with systemd-run, or use `leasehold acquire` instead.
+If CMD exits with 0, its background processes get 30 seconds to finish under the lock. After
+that they are stopped, and the exit code is 70. Daemons (processes in their own session, and any
+process on Windows) and the processes of a failed CMD only get a tenth of --grace. They receive
+TERM, and KILL one --grace later, and then the lock is released. If a signal killed CMD, TERM is
+sent immediately, except to processes that received the same signal. To keep a daemon running,
+start it with systemd-run, or use `leasehold acquire` instead.
 
 Signals sent to leasehold are forwarded to CMD's process group, which owns the terminal. Ctrl-Z
 suspends both CMD and leasehold. The lock is not renewed while they are suspended, so CMD can be

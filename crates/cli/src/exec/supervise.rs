@@ -20,14 +20,20 @@ use crate::exec::holds::Holds;
 use crate::exec::hooks::LossHook;
 use crate::exec::result::WorkWithResult;
 use crate::exec::signals::{Event, Signals};
-use crate::log;
 use crate::output::{Output, printable};
+use crate::{exit, log};
 
 /// How often to check for the command's remaining processes once the guardian is dead.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A process that survives KILL for this long is stuck in the kernel or belongs to another user.
 const UNKILLABLE_AFTER: Duration = Duration::from_secs(2);
+
+/// How long a successful command's remaining processes may continue its work under the lock.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// How often to check whether only daemons are left.
+const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Debug)]
 pub(crate) struct Supervisor<'a> {
@@ -92,10 +98,20 @@ enum SupervisionEvent {
     Handled,
 }
 
+/// The result of a wait for the processes that a command left behind.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Drained {
+    Empty,
+    Running,
+    Signal(Signal),
+    /// The lock or the guardian was lost, which `stop_leftovers` handles.
+    Failed,
+}
+
 impl Supervisor<'_> {
     /// Runs until the command and every process that it started have exited.
     pub(crate) async fn watch(&mut self) -> io::Result<SupervisionResult> {
-        let (ended, alone) = self.until_ended().await?;
+        let (mut ended, alone) = self.until_ended().await?;
         // While this process was stopped, the guardian may have killed the command at its last
         // known deadline. That counts as a loss, even if an in-flight renewal has since extended
         // the lease. Check right away, because it is not a loss if that deadline only arrives after
@@ -114,10 +130,9 @@ impl Supervisor<'_> {
             let by_itself = matches!(ended, Ended::Exited(_))
                 && !self.state.interrupted
                 && !self.state.loss_noticed;
-            if !by_itself || !self.leftovers_exit_soon().await {
-                if by_itself {
-                    self.report_leftovers();
-                }
+            if by_itself {
+                ended = self.drain(ended).await;
+            } else {
                 self.stop_leftovers().await;
             }
             // If the command was a shell, one of its jobs may have owned the terminal until now.
@@ -349,24 +364,62 @@ impl Supervisor<'_> {
         has_signal_code && self.had_terminal()
     }
 
-    /// Waits briefly for leftover processes, and returns whether they all exited. For example, a
-    /// shell does not wait for `tee` in `exec > >(tee log)`, which may still have lines to write.
-    async fn leftovers_exit_soon(&mut self) -> bool {
-        let give_up_at = clock::now() + self.grace / 10;
+    /// Lets the leftover processes finish, stops the rest, and returns the result of the whole work.
+    ///
+    /// A shell does not wait for `gzip` in `dump > >(gzip > file)`, so a command has not succeeded
+    /// until such processes have exited. Daemons never exit, and are stopped after a short wait.
+    async fn drain(&mut self, ended: Ended) -> Ended {
+        let give_up_at = clock::now() + DRAIN_TIMEOUT;
+        let mut drained = self.wait_for_leftovers((self.grace / 10).min(DRAIN_TIMEOUT)).await;
+        let mut is_working = false;
+        while ended == Ended::Exited(0) && drained != Drained::Empty {
+            is_working = self.guardian.process.has_attached();
+            if !is_working || drained != Drained::Running || clock::now() >= give_up_at {
+                break;
+            }
+            drained = self.wait_for_leftovers(DRAIN_POLL_INTERVAL).await;
+        }
+        if drained == Drained::Empty {
+            return ended;
+        }
+        self.report_leftovers();
+        let ended = match drained {
+            Drained::Signal(signal) if is_working => {
+                self.interrupt();
+                Ended::Exited(signal.exit_code())
+            }
+            Drained::Running if is_working => {
+                self.output.error(format_args!(
+                    "the command exited with 0, but its background processes were still running \
+                     {}s later, so its work may be incomplete. Make it `wait` for them or kill them",
+                    DRAIN_TIMEOUT.as_secs()
+                ));
+                Ended::Exited(exit::INTERNAL.into())
+            }
+            _ => ended,
+        };
+        self.stop_leftovers().await;
+        ended
+    }
+
+    async fn wait_for_leftovers(&mut self, timeout: Duration) -> Drained {
+        let give_up_at = clock::now() + timeout;
         loop {
             let event = tokio::select! {
                 event = self.next() => event,
-                () = sleep_until(Some(give_up_at)) => return false,
+                () = sleep_until(Some(give_up_at)) => return Drained::Running,
             };
             match event {
-                SupervisionEvent::Report(GuardianReport::Alone) => return true,
-                SupervisionEvent::Signal(signal) if ENDING.contains(&signal) => return false,
+                SupervisionEvent::Report(GuardianReport::Alone) => return Drained::Empty,
+                SupervisionEvent::Signal(signal) if ENDING.contains(&signal) => {
+                    return Drained::Signal(signal);
+                }
                 SupervisionEvent::Report(_)
                 | SupervisionEvent::Signal(_)
                 | SupervisionEvent::Handled => {}
                 SupervisionEvent::Unguarded(_)
                 | SupervisionEvent::Lost
-                | SupervisionEvent::Unkillable => return false,
+                | SupervisionEvent::Unkillable => return Drained::Failed,
             }
         }
     }
@@ -473,12 +526,11 @@ impl Supervisor<'_> {
     }
 }
 
-/// Sleeps until `moment`, or forever if it is `None`. `moment` is on the clock that includes system
-/// suspend, so the remaining time is recomputed on each call. Tokio's timer itself does not count a
-/// suspend during the sleep.
+/// Sleeps until `moment`, or forever if it is `None`. Unlike Tokio's timer, this counts a system
+/// suspend, after which the guardian must promptly learn of the next renewal.
 async fn sleep_until(moment: Option<Moment>) {
     match moment {
-        Some(moment) => tokio::time::sleep(moment.since(clock::now())).await,
+        Some(moment) => leasehold_store::clock::sleep_until(moment).await,
         None => std::future::pending().await,
     }
 }

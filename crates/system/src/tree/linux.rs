@@ -18,8 +18,8 @@ use rustix::time::{
     Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, timerfd_create, timerfd_settime,
 };
 
-pub(super) use super::procfs::descendant_names;
 use super::procfs::{self, Signalled};
+pub(super) use super::procfs::{descendant_names, has_attached_descendants};
 use super::wait::{TERMINAL_SIGNALS, poll, timespec};
 use crate::clock;
 use crate::signal::Signal;

@@ -39,6 +39,11 @@ pub(super) fn descendant_names(_: Pid) -> io::Result<Vec<String>> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
+/// A daemon leaves its process group and therefore the tree, so all members are attached.
+pub(super) fn has_attached_descendants(_: Pid) -> bool {
+    true
+}
+
 #[derive(Debug)]
 pub(super) struct Members {
     /// The groups that may still have processes. An empty group is dropped, because its id may be

@@ -15,6 +15,7 @@ struct Status {
     name: String,
     parent: u32,
     group: u32,
+    session: u32,
     ended: bool,
     /// The mask of ignored signals. The lowest bit is signal 1.
     ignored: u64,
@@ -24,7 +25,7 @@ struct Status {
 
 fn parse(status: &str) -> Option<Status> {
     let (mut called, mut parent, mut ended, mut numbers) = ("", None, false, Vec::new());
-    let (mut group, mut ignored) = (0, 0);
+    let (mut group, mut session, mut ignored) = (0, 0, 0);
     for line in status.lines() {
         // The process chooses the name on the first line, but line breaks in it are escaped.
         let Some((name, value)) = line.split_once(':') else { continue };
@@ -33,6 +34,7 @@ fn parse(status: &str) -> Option<Status> {
             "State" => ended = value.trim_start().starts_with(['Z', 'X']),
             "PPid" => parent = value.trim().parse().ok(),
             "NSpgid" => group = value.split_whitespace().next()?.parse().ok()?,
+            "NSsid" => session = value.split_whitespace().next()?.parse().ok()?,
             "SigIgn" => ignored = u64::from_str_radix(value.trim(), 16).unwrap_or(0),
             "NSpid" => {
                 numbers = value.split_whitespace().filter_map(|it| it.parse().ok()).collect();
@@ -40,7 +42,8 @@ fn parse(status: &str) -> Option<Status> {
             _ => {}
         }
     }
-    Some(Status { name: called.to_owned(), parent: parent?, group, ended, ignored, numbers })
+    let name = called.to_owned();
+    Some(Status { name, parent: parent?, group, session, ended, ignored, numbers })
 }
 
 fn status_of(number: u32) -> Option<Status> {
@@ -98,13 +101,26 @@ fn processes() -> io::Result<Processes> {
 
 /// The names and ids of the running descendants of `child`, which is a child of this process.
 pub(super) fn descendant_names(child: Pid) -> io::Result<Vec<String>> {
+    names_below(child, true)
+}
+
+/// Whether a descendant of `child` is still running in this process's session. A daemon starts its
+/// own session.
+pub(super) fn has_attached_descendants(child: Pid) -> bool {
+    !names_below(child, false).is_ok_and(|names| names.is_empty())
+}
+
+fn names_below(child: Pid, with_daemons: bool) -> io::Result<Vec<String>> {
     let Processes { all, own, depth } = processes()?;
     let number = |status: &Status| status.numbers.get(depth).copied().unwrap_or_default();
     let is_it = |status: &Status| status.parent == own && number(status) == child.as_raw_pid();
-    let root = all.iter().find(|(_, status)| is_it(status));
-    let descendants = root.map(|(root, _)| descendants(*root, &all)).unwrap_or_default();
+    let Some((id, root)) = all.iter().find(|(_, status)| is_it(status)) else {
+        return Ok(Vec::new());
+    };
+    let descendants = descendants(*id, &all);
     let running = descendants.iter().map(|number| &all[number]).filter(|status| !status.ended);
-    Ok(running.map(|status| format!("{} ({})", status.name, number(status))).collect())
+    let listed = running.filter(|status| with_daemons || status.session == root.session);
+    Ok(listed.map(|status| format!("{} ({})", status.name, number(status))).collect())
 }
 
 /// The processes that have been told to terminate. They get no second TERM, because many programs
@@ -200,10 +216,17 @@ mod tests {
     #[test]
     fn a_status_is_read_with_the_numbers_of_all_namespaces() {
         let text = "Name:\tPPid: 7\\nPPid:\t9\nState:\tS (sleeping)\nPid:\t812\nPPid:\t41\n\
-                    NSpid:\t812\t5\nNSpgid:\t40\t1\nSigIgn:\t0000000000000006\n";
+                    NSpid:\t812\t5\nNSpgid:\t40\t1\nNSsid:\t39\t0\nSigIgn:\t0000000000000006\n";
         let name = "PPid: 7\\nPPid:\t9".to_owned();
-        let status =
-            Status { name, parent: 41, group: 40, ended: false, ignored: 6, numbers: vec![812, 5] };
+        let status = Status {
+            name,
+            parent: 41,
+            group: 40,
+            session: 39,
+            ended: false,
+            ignored: 6,
+            numbers: vec![812, 5],
+        };
         assert_eq!(parse(text), Some(status));
         assert!(parse("State:\tZ (zombie)\nPPid:\t1\n").unwrap().ended);
         assert_eq!(parse("nothing"), None);

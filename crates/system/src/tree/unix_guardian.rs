@@ -14,9 +14,9 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::UnixStream;
 
 #[cfg(linux)]
-use super::linux::{Members, contain, descendant_names, this_program};
+use super::linux::{Members, contain, descendant_names, has_attached_descendants, this_program};
 #[cfg(portable)]
-use super::portable::{Members, contain, descendant_names, this_program};
+use super::portable::{Members, contain, descendant_names, has_attached_descendants, this_program};
 use super::types::Attach;
 use crate::children::{self, Child};
 use crate::signal::Signal;
@@ -141,6 +141,13 @@ impl Guardian {
     /// Returns the names and ids of the tree's processes, if the system can list them.
     pub fn names(&self) -> io::Result<Vec<String>> {
         descendant_names(self.group)
+    }
+
+    /// Returns whether the tree, which must not be empty, may contain a process that is not a
+    /// daemon.
+    #[must_use]
+    pub fn has_attached(&self) -> bool {
+        has_attached_descendants(self.group)
     }
 
     /// Signals the processes left by a dead guardian.

@@ -154,6 +154,12 @@ impl Guardian {
         Ok(members.map(|process| format!("{} ({})", process.name, process.id)).collect())
     }
 
+    /// Returns `false`, because a daemon cannot leave the job object, so any process may be one.
+    #[must_use]
+    pub fn has_attached(&self) -> bool {
+        false
+    }
+
     /// Kills the processes left by a dead guardian, regardless of the signal. They cannot be told
     /// to terminate, because their console may have been the guardian's own.
     pub fn send_to_orphans(&mut self, _: Signal) {
