@@ -30,7 +30,7 @@ func (s *Skip) Unwrap() error { return ErrSkipped }
 // schedule is [Every], [Cron] or [Version]. RunJob does not schedule future runs, so call it from
 // your scheduler on every instance.
 //
-//	ran, err := client.RunJob(ctx, "report", leasehold.Cron("0 3 * * *"),
+//	ran, err := client.RunJob(ctx, "report", leasehold.Cron("CRON_TZ=UTC 0 3 * * *"),
 //		func(ctx context.Context, fence uint64) error {
 //			return sendReport(ctx, fence)
 //		})

@@ -69,7 +69,8 @@ fn the_zone_of_the_crontab_is_named_if_it_is_another() {
         let arguments = [&["once", "job", "--cron", RARE], more, &["--", "true"]].concat();
         Process::of(lab.leasehold(&arguments).env("CRON_TZ", "Asia/Tokyo")).finish().stderr
     };
-    assert!(said(&[]).contains(r#"pass --tz "Asia/Tokyo""#), "{}", said(&[]));
+    let in_utc = said(&["--tz", "UTC"]);
+    assert!(in_utc.contains(r#"pass --tz "Asia/Tokyo""#), "{in_utc}");
     assert!(!said(&["--tz", "Asia/Tokyo"]).contains("CRON_TZ"));
 }
 
@@ -87,4 +88,56 @@ fn a_refused_schedule_is_repeated_as_short_and_plain_text() {
             assert!(!done.stderr.contains("\x1b]") && !done.stderr.contains('\x07'), "{done:?}");
         }
     }
+}
+
+#[test]
+fn a_zone_is_required_if_it_would_change_the_times() {
+    let lab = Lab::new();
+    let cases = [
+        ("TZ", "America/New_York", "0 3 * * *", true),
+        ("TZ", "Europe/London", "@daily", true),
+        ("TZ", "JST-9", "0 3 * * *", true),
+        ("TZ", "Asia/Kolkata", "0 * * * *", true),
+        ("TZ", "Asia/Tokyo", "*/5 * * * MON", true),
+        ("TZ", "Asia/Tokyo", "*/5 * * 1 *", true),
+        ("TZ", "America/New_York", "0 */2 * * *", true),
+        ("CRON_TZ", "Europe/Berlin", "0 3 * * *", true),
+        ("TZ", "America/New_York", "0 * * * *", false),
+        ("TZ", "Asia/Kolkata", "*/5 * * * *", false),
+        ("TZ", "Asia/Tokyo", "0 0 */3 1/1 * ? *", false),
+        ("TZ", "Asia/Tokyo", "CRON_TZ=UTC 0 3 * * *", false),
+        ("TZ", "Asia/Tokyo", "@every 80000h", false),
+        ("TZ", "Atlantic/Reykjavik", "0 3 * * *", false),
+        ("CRON_TZ", "UTC", "0 3 * * *", false),
+    ];
+    for (index, (variable, zone, times, is_required)) in cases.into_iter().enumerate() {
+        let key = index.to_string();
+        let mut command =
+            lab.leasehold(&["once", &key, "--cron", times, "--catch-up", "--", "true"]);
+        let done = Process::of(command.env(variable, zone)).finish();
+        let code = if is_required { 64 } else { 0 };
+        assert_eq!(done.code, Some(code), "{times} in {zone}: {done:?}");
+        assert_eq!(done.stderr.contains("UTC keeps the periods"), is_required, "{done:?}");
+    }
+}
+
+#[test]
+fn naming_utc_or_spelling_out_names_keeps_the_period() {
+    for (before, after) in [
+        ("0 0 13 ? * MON 2020", "0 0 13 ? * MONDAY 2020"),
+        ("0 0 13 * JAN,SEP TUE-THU 2020", "0 0 13 * January,sept tuesday-Thurs 2020"),
+        ("0 0 13 ? JUL FRIL 2020", "0 0 13 ? july FridayL 2020"),
+    ] {
+        let lab = Lab::new();
+        assert_eq!(once(&lab, &["--cron", before, "--catch-up"]).stdout, "ran\n");
+        let again = once(&lab, &["--cron", after, "--tz", "UTC", "--catch-up"]);
+        assert_eq!((again.code, again.stdout.as_str()), (Some(0), ""), "{again:?}");
+    }
+}
+
+#[test]
+fn a_long_cron_expression_is_rejected() {
+    let times = format!("{}0 3 * * *", "0,".repeat(600));
+    let done = once(&Lab::new(), &["--cron", &times, "--catch-up"]);
+    assert!(done.code == Some(64) && done.stderr.contains("at most 1024 bytes"), "{done:?}");
 }

@@ -21,8 +21,13 @@ pub struct JobRequest {
     /// Run once for each time in this cron expression.
     #[schema(example = "0 3 * * *")]
     pub cron: Option<String>,
-    /// The time zone for `cron`. Default: `UTC`.
+    /// The time zone for `cron`. Required if the host's zone or `CRON_TZ` would give other times
+    /// than UTC.
     pub zone: Option<String>,
+    /// The caller's own time zones, as names or offsets such as `-05:00`. They only decide whether
+    /// `zone` is required. Default: the gateway's.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub local_zones: Vec<String>,
     /// Run once for this version.
     pub version: Option<String>,
     /// The minimum time from the start of a successful run to the start of the next run. Default:
@@ -72,9 +77,10 @@ impl JobRequest {
             (Some(every), None, None) => Schedule::every(Duration::from_millis(every)),
             (None, None, Some(version)) => Schedule::version(version),
             #[cfg(feature = "cron")]
-            (None, Some(times), None) => {
-                Schedule::cron(times, self.zone.as_deref().unwrap_or("UTC"))
-            }
+            (None, Some(times), None) => match &self.zone {
+                Some(zone) => Schedule::cron(times, zone),
+                None => crate::zones::cron_without_zone(times, &self.local_zones),
+            },
             #[cfg(not(feature = "cron"))]
             (None, Some(_), None) => {
                 invalid("this build lacks the `cron` feature. Use `every_ms` instead")

@@ -122,7 +122,8 @@ impl Schema {
         self.operation("acquire_any", &format!("keys detached {HOLD}"), fields, value);
         let fields = without(&[&ONE_KEY[..], &LockRequest::SHARE].concat());
         self.operation("campaign", &one, fields, "a grant: you are the leader");
-        let fields = self.add::<JobRequest>();
+        let mut fields = self.add::<JobRequest>();
+        fields.remove("local_zones");
         let value = "a grant: run the job. Or an `action`, which is `skip` or `error`, with a \
                      `reason`, a `message`, and the name of the `error`.";
         self.operation("begin", &one, fields, value);

@@ -42,7 +42,7 @@ func serve(ctx context.Context, store string) error {
 		return err
 	}
 	// Every instance triggers the jobs frequently, and the store decides whether a job is due.
-	often, yearly := gocron.DurationJob(200*time.Millisecond), leasehold.Cron("0 0 1 1 *")
+	often, yearly := gocron.DurationJob(200*time.Millisecond), leasehold.Cron("CRON_TZ=UTC 0 0 1 1 *")
 	listeners := gocron.WithEventListeners(gocron.AfterLockError(func(_ uuid.UUID, name string, err error) {
 		fmt.Println("skipped", name, err)
 	}))

@@ -188,6 +188,12 @@ class Claims {
     const { ttl = DEFAULT_TTL, wait = 0, owner = defaultOwner(), signal, noLaterThan, maxHold, migration } = options;
     /** @type {JsonObject} */
     const body = { ...plainFields("begin", options), ttl_ms: whole(ttl), owner, migration };
+    if (body.cron && !body.zone) {
+      // From these, the gateway decides whether the expression needs a zone.
+      const zones = [process.env.CRON_TZ, new Intl.DateTimeFormat().resolvedOptions().timeZone];
+      const reported = zones.filter((zone) => zone && !["UTC", "Etc/Unknown"].includes(zone));
+      if (reported.length > 0) body.local_zones = reported;
+    }
     checkMaxHold(options);
     const late = (/** @type {JsonObject} */ { turn }) => turn && this.#releaseClaim("jobs", key, turn);
     const [startedAt, path, backoff] = [now(), pathOf("jobs", key, "begin"), new Backoff(2_000)];

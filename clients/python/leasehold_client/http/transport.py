@@ -11,6 +11,7 @@ import math
 import os
 import re
 import socket
+import time
 import urllib.parse
 from typing import TYPE_CHECKING, Any
 
@@ -65,6 +66,13 @@ POOL_PATHS = (ACQUIRE_ANY, LOCK_PATHS[1])
 QUEUEABLE_FIELDS = {"note", "shared", "slots", "stored_slots", "units"}
 #: An address that is inherited from the CLI may have its file options, which select no locks.
 PLAIN_ADDRESS = re.compile(r"[^?#]*(\?((ca|cert|key|credentials_file)=[^?;&#]*(&|$))*)?")
+
+
+def local_zones() -> list[str]:
+    """`CRON_TZ` and this host's winter and summer offsets, without UTC. From these, the gateway
+    decides whether a cron expression needs a zone."""
+    offsets = [time.strftime("%z", time.localtime(time.time() + days * 86400)) for days in (0, 182)]
+    return [zone for zone in (os.environ.get("CRON_TZ"), *offsets) if zone and zone != "+0000"]
 
 
 def checked_tls(
@@ -405,6 +413,8 @@ class GatewayTransport:
         self, key: str, fields: Fields, terms: Terms, wait: float | None
     ) -> Steps[HoldHandle | JsonObject]:
         body = {**in_millis(fields, millis), **terms_for_gateway(terms)}
+        if "cron" in fields and "zone" not in fields:
+            body["local_zones"] = local_zones() or None
         started_at, backoff, tracker = (
             now(),
             Backoff(2.0),

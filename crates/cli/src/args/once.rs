@@ -50,7 +50,8 @@ pub(crate) struct OnceArgs {
     #[cfg(feature = "cron")]
     #[arg(long, value_name = "TIMES", group = "schedule")]
     pub(crate) cron: Option<String>,
-    /// The time zone for --cron, such as Europe/Berlin [default: UTC]
+    /// The time zone for --cron, such as Europe/Berlin or UTC. Required if this host's zone or
+    /// CRON_TZ would give other times than UTC
     #[cfg(feature = "cron")]
     #[arg(long, visible_alias = "zone", value_name = "ZONE", conflicts_with_all = ["every", "version"])]
     pub(crate) tz: Option<String>,

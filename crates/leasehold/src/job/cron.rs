@@ -5,6 +5,7 @@
 //! after the change, and a repeated time runs only the first time. A job with `*` or `*/N` as its
 //! hour, minute or second follows the wall clock.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use croner::CronDateTime;
@@ -89,6 +90,31 @@ impl Cron {
     fn follows_wall_clock(&self) -> bool {
         let times = &self.expression.times.pattern;
         [&times.hours, &times.minutes, &times.seconds].iter().any(|field| field.from_wildcard)
+    }
+
+    /// Whether the expression matches at the same instants in UTC and in a zone that has these
+    /// offsets, in seconds.
+    pub(super) fn is_same_at(&self, offsets: &[i32]) -> bool {
+        const MINUTES_PER_DAY: i32 = 24 * 60;
+        if offsets.iter().all(|offset| *offset == 0) {
+            return true;
+        }
+        let times = &self.expression.times.pattern;
+        let days = [(&times.days, 31), (&times.months, 12), (&times.days_of_week, 7)];
+        let is_daily = days.iter().all(|(field, all)| field.values().len() >= *all)
+            && times.years.from_wildcard
+            && times.years.step == 1;
+        let hours = times.hours.values();
+        let minutes = times.minutes.values();
+        let starts = hours.iter().flat_map(|hour| minutes.iter().map(move |it| hour * 60 + it));
+        let starts: BTreeSet<i32> = starts.map(i32::from).collect();
+        let is_unchanged = |offset: &i32| {
+            let shifted = |start: &i32| (start + offset / 60).rem_euclid(MINUTES_PER_DAY);
+            offset % 60 == 0 && starts.iter().all(|start| starts.contains(&shifted(start)))
+        };
+        // A fixed time does not occur again in a repeated hour.
+        let is_constant = offsets.iter().all(|offset| *offset == offsets[0]);
+        is_daily && offsets.iter().all(is_unchanged) && (is_constant || self.follows_wall_clock())
     }
 
     /// The last match at or before `now`.

@@ -15,6 +15,11 @@ const WEEKDAYS: [&str; 7] = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 const MONTHS: [&str; 12] =
     ["JAN", "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AUG", "SEP", "OCT", "NOV", "DEC"];
 
+/// Longer spellings of the names above, each before any spelling that it starts with.
+const LONG_NAMES: &str = "SUNDAY MONDAY TUESDAY TUES WEDNESDAY WEDS THURSDAY THURS THUR FRIDAY \
+                          SATURDAY JANUARY FEBRUARY MARCH APRIL JUNE JULY AUGUST SEPTEMBER SEPT \
+                          OCTOBER NOVEMBER DECEMBER";
+
 /// Field indexes in a seven-field expression.
 const DAY: usize = 3;
 const MONTH: usize = 4;
@@ -46,7 +51,8 @@ impl Expression {
     /// Parses an expression, and rejects one that never matches.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let invalid = |why: String| format!("the cron expression {} {why}", quoted(text));
-        let upper = text.trim().to_uppercase();
+        let abbreviate = |text: String, name: &str| text.replace(name, &name[..3]);
+        let upper = LONG_NAMES.split(' ').fold(text.trim().to_uppercase(), abbreviate);
         let mut fields: Vec<&str> = upper.split_whitespace().collect();
         let count = fields.len();
         if upper.starts_with('@') {

@@ -46,6 +46,8 @@ impl Schedule {
     pub const MIN_EVERY: Duration = Duration::from_secs(1);
     /// The maximum length of a version name, in bytes.
     pub const MAX_VERSION: usize = 128;
+    /// The maximum length of a cron expression, in bytes.
+    pub const MAX_CRON: usize = 1024;
 
     /// Creates a schedule that runs once per `every`, which can be one second to ten years.
     ///
@@ -104,10 +106,16 @@ impl Schedule {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::Invalid`] if the expression is invalid or this machine does not know
-    /// the zone.
+    /// Returns [`ErrorKind::Invalid`] if the expression is invalid or longer than
+    /// [`Schedule::MAX_CRON`], or if this machine does not know the zone.
     #[cfg(feature = "cron")]
     pub fn cron(times: &str, zone: &str) -> Result<Self> {
+        if times.len() > Self::MAX_CRON {
+            let (max, length) = (Self::MAX_CRON, times.len());
+            return Err(invalid(format!(
+                "a cron expression must be at most {max} bytes long, not {length}"
+            )));
+        }
         let find = |zone: &str| {
             jiff::tz::TimeZone::get(zone).map_err(|_| {
                 let (zone, hint) = (quoted(zone), "Use a name such as Europe/Berlin or UTC");
@@ -143,6 +151,15 @@ impl Schedule {
             #[cfg(feature = "cron")]
             When::Cron(cron) => Some(cron.zone()),
         }
+    }
+
+    /// Returns whether a schedule in UTC would have the same periods in a zone that has these
+    /// offsets, in seconds.
+    #[cfg(feature = "cron")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_same_at(&self, offsets: &[i32]) -> bool {
+        if let When::Cron(cron) = &self.0 { cron.is_same_at(offsets) } else { true }
     }
 
     pub(super) fn version_name(&self) -> Option<&str> {

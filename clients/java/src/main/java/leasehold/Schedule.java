@@ -68,7 +68,10 @@ public final class Schedule {
         return seconds == 0 ? "UTC" : "Etc/GMT" + (seconds > 0 ? "-" : "+") + Math.abs(seconds / SECONDS_IN_AN_HOUR);
     }
 
-    /** Returns a cron schedule in UTC, or in the zone that the expression sets with {@code CRON_TZ=}. */
+    /**
+     * Returns a cron schedule in the zone that the expression sets with {@code CRON_TZ=}. Without one, a job fails if the
+     * host's zone would give other times than UTC.
+     */
     public static Schedule cron(String expression) {
         return new Schedule(Fields.NONE.with("cron", expression));
     }
