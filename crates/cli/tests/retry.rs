@@ -85,3 +85,78 @@ fn a_retry_needs_the_break_permission_for_its_key() {
     gateway.token = Some("other".to_owned());
     assert_eq!(gateway.get("/v1/incidents").body["actions"], json!(null));
 }
+
+#[test]
+fn a_retry_lapses_when_another_version_succeeds() {
+    let lab = Lab::new();
+    let once = |version, retries, command| {
+        lab.run(&["once", "db", "--version", version, "--retries", retries, "--", command])
+    };
+    shows(&once("v1", "1", "false"), 1, &[]);
+    shows(&lab.run(&["retry", "db"]), 0, &["unless another version succeeds"]);
+    shows(&once("v2", "1", "true"), 0, &[]);
+    shows(&once("v1", "1", "true"), 99, &["--version=v1"]);
+    shows(&lab.run(&["retry", "db", "--version", "v1"]), 0, &[]);
+    shows(&once("v3", "1", "true"), 0, &[]);
+    shows(&once("v1", "9", "true"), 99, &[]);
+    shows(&lab.run(&["retry", "db", "--version", "v1"]), 0, &[]);
+    shows(&once("v1", "1", "true"), 0, &[]);
+}
+
+#[test]
+fn forget_erases_the_reasons_of_earlier_actions() {
+    let lab = Lab::new();
+    for key in ["customer", "other"] {
+        let reason = format!("secret of {key}");
+        shows(&lab.run(&["freeze", key, "--reason", &reason]), 0, &[]);
+        shows(&lab.run(&["unfreeze", key]), 0, &[]);
+    }
+    shows(&lab.run(&["forget", "customer", "--reason", "requested"]), 0, &["deleted"]);
+    let all = lab.run(&["history", "--json"]).stdout;
+    assert!(!all.contains("secret of customer"), "{all}");
+    assert!(all.contains("secret of other") && all.contains("requested"), "{all}");
+    assert_eq!(lab.run(&["history", "customer", "--json"]).json()["actions"][0]["kind"], "freeze");
+}
+
+#[test]
+fn history_says_when_it_has_dropped_actions() {
+    let lab = Lab::new();
+    let is_reported = |arguments: &[&str]| lab.run(arguments).stdout.contains("may be missing");
+    shows(&lab.run(&["once", "db", "--version", "v1", "--", "true"]), 0, &[]);
+    for _ in 0..20 {
+        shows(&lab.run(&["pause", "db", "--reason", "audit"]), 0, &[]);
+    }
+    assert!(!is_reported(&["history", "db"]));
+    shows(&lab.run(&["resume", "db"]), 0, &[]);
+    assert!(is_reported(&["history", "db"]) && is_reported(&["history"]));
+    assert!(!is_reported(&["history", "other"]));
+    assert!(lab.run(&["history", "db", "--json"]).json()["actions_dropped_until_unix_ms"].is_u64());
+}
+
+#[test]
+fn a_pattern_is_not_frozen_but_a_known_key_is() {
+    let lab = Lab::new();
+    for key in ["deploy/*", "deploy/", "web-?"] {
+        shows(&lab.run(&["freeze", key, "--reason", "audit"]), 64, &["patterns"]);
+        shows(&lab.run(&["unfreeze", key]), 64, &["patterns"]);
+        shows(&lab.run(&["run", key, "--", "true"]), 0, &[]);
+        shows(&lab.run(&["freeze", key, "--reason", "audit"]), 0, &[]);
+        shows(&lab.run(&["run", key, "--try", "--", "true"]), 75, &[]);
+        shows(&lab.run(&["unfreeze", key]), 0, &[]);
+    }
+}
+
+#[test]
+fn a_gateway_checks_the_zones_that_its_caller_reports() {
+    let lab = Lab::new();
+    let gateway = lab.gateway(&[]);
+    let cases = [
+        ("0 3 * * *", "-0500", 422),
+        ("0 3 * * *", "Asia/Tokyo", 422),
+        ("0 * * * *", "-0500", 200),
+    ];
+    for (cron, zone, status) in cases {
+        let body = json!({ "cron": cron, "local_zones": [zone] });
+        assert_eq!(gateway.post("/v1/jobs/report/begin", &body).status, status, "{body}");
+    }
+}

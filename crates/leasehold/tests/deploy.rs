@@ -96,12 +96,11 @@ async fn each_request_for_a_frozen_semaphore_finds_it_taken() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_freeze_warns_of_a_pattern_and_of_an_earlier_end() {
+async fn a_freeze_warns_of_an_earlier_end() {
     let client = client();
     let warnings = async |key, length| {
         client.freeze(key, "ops", "an audit", length).await.unwrap().warnings.concat()
     };
-    assert!(warnings("deploy/*", DAY).await.contains("do not support patterns"));
     for length in [DAY, DAY, DAY * 9] {
         assert_eq!(warnings("k", length).await, "");
     }

@@ -163,9 +163,10 @@ pub(crate) struct BreakArgs {
 /// Delete the stored state of a key
 ///
 /// Deletes a job's runs (`once`), leader changes, a rate limit's count, the number of slots, the
-/// result of `idempotent`, the highest --sequence, and the data behind `history` and `advise`. A
-/// forgotten job runs again the next time it is requested, but `retry` does that without deleting
-/// its history. If the key is currently held, nothing is deleted and the exit code is 75.
+/// result of `idempotent`, the highest --sequence, the reasons that operators gave, and the data
+/// behind `history` and `advise`. A forgotten job runs again the next time it is requested, but
+/// `retry` does that without deleting its history. If the key is currently held, nothing is deleted
+/// and the exit code is 75.
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::ELSEWHERE)]
 pub(crate) struct ForgetArgs {

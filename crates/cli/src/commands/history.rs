@@ -50,12 +50,15 @@ pub(crate) async fn history(args: &HistoryArgs, common: &Common, output: Output)
     } else if let Some(requested) = requested.filter(|_| has_entries) {
         output.print(
             &(describe_no_holds(&history, requested)
-                + &actions::section(history.actions.as_deref())),
+                + &actions::section(history.actions.as_deref(), history.actions_dropped_until)),
         )?;
-    } else if history.actions.is_some() {
+    } else if history.actions.is_some() || history.actions_dropped_until.is_some() {
         let (key, zone) = (printable(key.as_str()), local(history.now, "%Z"));
         let heading = format!("{STRONG}{key}{STRONG:#}  no recorded holds; times are in {zone}\n");
-        output.print(&(heading + &actions::section(history.actions.as_deref())))?;
+        output.print(
+            &(heading
+                + &actions::section(history.actions.as_deref(), history.actions_dropped_until)),
+        )?;
     } else {
         output.note(format_args!("{:?} has no history at {backend}", key.as_str()));
     }
@@ -139,7 +142,7 @@ fn human(history: &History, at: Option<TimeSpan>) -> String {
     if let Some(coverage) = coverage(history) {
         let _ = writeln!(text, "{coverage}");
     }
-    text += &actions::section(history.actions.as_deref());
+    text += &actions::section(history.actions.as_deref(), history.actions_dropped_until);
     if at.is_none() {
         let _ = write!(text, "\n{}", timeline::draw(history, |time| local(time, DAY_AND_TIME)));
     }

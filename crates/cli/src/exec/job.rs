@@ -33,7 +33,12 @@ pub(crate) fn job(
 
 pub(crate) fn full_request(args: &OnceArgs) -> leasehold::Result<JobRequest> {
     let no_later_than_ms = max_lateness(args, &schedule(args)?).map(millis);
-    Ok(JobRequest { no_later_than_ms, ..request(args) })
+    let mut request = JobRequest { no_later_than_ms, ..request(args) };
+    if request.cron.is_some() {
+        // `schedule` has checked this host's zone, and a gateway's zone is irrelevant.
+        request.zone.get_or_insert_with(|| "UTC".to_owned());
+    }
+    Ok(request)
 }
 
 /// Validates the flags for a gateway, whose job route does not accept a note.
@@ -275,8 +280,7 @@ fn describe_no_retry(args: &OnceArgs, run: &Run) -> String {
         let (version, later) = (printable(version), printable(&run.period));
         return format!(
             "{key:?} did not succeed for {version}, and is not tried again after {later}, which \
-             started {began}. To allow a retry, use `leasehold retry {word} --version={}`, or pass \
-             --retry-failed N",
+             started {began}. To allow a retry, use `leasehold retry {word} --version={}`",
             shell_quote(&version)
         );
     }

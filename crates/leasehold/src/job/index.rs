@@ -183,7 +183,7 @@ async fn read(handle: &Handle, key: &Key, actions: &ActionReader) -> Result<List
     if snapshot.state.is_expired_one_off(snapshot.now) && snapshot.active_pause().is_none() {
         return Ok(ListedJob::Expired);
     }
-    let actions = actions.of_key(handle, key).await?;
+    let actions = actions.of_key(handle, key).await?.actions;
     // Most jobs in a long list have run only once, so skip reading their history.
     let status = if snapshot.state.is_one_off() && snapshot.state.to_stored_run().after == Some(0) {
         Some(status::from_snapshot(key, snapshot, StoredHistory::default(), actions))

@@ -64,11 +64,11 @@ impl Job {
         let version = self.schedule.version_name();
         let (when, owner) = (utc(run.ended.unwrap_or(run.started)), shown(&run.owner));
         let mut retry = "leasehold retry KEY";
-        let mut retries = format!("set `retries` to at least {}", run.failures);
+        let mut retries = format!("set `retries` to at least {}, or ", run.failures);
         let what = if version.is_some_and(|asked| asked != run.period) {
             // The record only has details of the last run, which was for another version.
             retry = "leasehold retry KEY --version VERSION";
-            "increase `retries`".clone_into(&mut retries);
+            retries.clear();
             format!(
                 "failed for this version before version {} ran (`leasehold history KEY` shows \
                  when, where and why)",
@@ -86,7 +86,7 @@ impl Job {
             if version.is_some() { "use a new version" } else { "wait for the next period" };
         format!(
             "{what}, and will not be retried. To let it run again, use `{retry}`. You can also \
-             {retries}, or {other}. `leasehold forget KEY` deletes all its runs"
+             {retries}{other}. `leasehold forget KEY` deletes all its runs"
         )
     }
 }

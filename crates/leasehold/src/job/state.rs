@@ -73,6 +73,10 @@ pub(super) struct JobState {
     /// first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     tried: Vec<(String, u32)>,
+    /// Versions whose failure counts an operator has reset since the last success. If an older
+    /// release drops this field, their callers' `retries` decide whether they run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    retried: Vec<String>,
     // Older releases drop the fields below when they write, so no scheduling rule depends on them.
     /// The attempt number within the period, starting at 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -164,6 +168,8 @@ impl JobState {
             let forgotten = tried.len().saturating_sub(MAX_TRIED_VERSIONS);
             tried.drain(..forgotten);
         }
+        let mut retried = self.retried;
+        retried.retain(|name| *name == period.name || tried.iter().any(|(it, _)| it == name));
         Self {
             period: period.name.clone(),
             period_begins: period.begins.map(millis),
@@ -179,6 +185,7 @@ impl JobState {
             next: period.next.map(millis),
             done: self.done,
             tried,
+            retried,
             tries: Some(earlier.saturating_add(1)),
             missed: None,
             succeeded,
@@ -245,14 +252,22 @@ impl JobState {
     /// attempt number and any alarm carry over.
     pub(super) fn retrying(&self, last: RunState, now: Duration) -> Self {
         let failing = self.failing || (self.ended.is_some() && self.failure(last, now).is_some());
-        Self { failures: 0, deaths: 0, tries: Some(self.tries()), failing, ..self.clone() }
+        let tries = Some(self.tries());
+        let state = Self { failures: 0, deaths: 0, tries, failing, ..self.clone() };
+        if self.period_begins.is_none() { state.with_retried(&self.period) } else { state }
+    }
+
+    fn with_retried(mut self, version: &str) -> Self {
+        self.retried.retain(|name| name != version);
+        self.retried.push(version.to_owned());
+        self
     }
 
     /// Resets the failures of a version other than the last run's, if the record has it.
     pub(super) fn retrying_earlier(&self, version: &str) -> Option<Self> {
         let mut state = self.clone();
         state.tried.iter_mut().find(|(name, _)| name == version)?.1 = 0;
-        Some(state)
+        Some(state.with_retried(version))
     }
 
     pub(super) fn has_earlier_failures(&self) -> bool {
@@ -353,9 +368,11 @@ impl JobState {
             let forgotten = self.done.len().saturating_sub(MAX_DONE_VERSIONS);
             self.done.drain(..forgotten);
             // An earlier version must not run after a later one, so earlier versions that crashed
-            // or were abandoned are now treated as failed.
-            for (_, failures) in &mut self.tried {
-                *failures = (*failures).max(1);
+            // or were abandoned are now treated as failed. An operator's retry lapses, however many
+            // retries the caller allows.
+            let retried = std::mem::take(&mut self.retried);
+            for (version, failures) in &mut self.tried {
+                *failures = if retried.contains(version) { u32::MAX } else { (*failures).max(1) };
             }
         }
         self
@@ -442,6 +459,7 @@ impl JobState {
             if state.postponed.take().is_some()
                 || state.reason.take().is_some()
                 || state.plan.take().is_some()
+                || !std::mem::take(&mut state.retried).is_empty()
             {
                 continue;
             }

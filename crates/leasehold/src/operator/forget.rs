@@ -11,7 +11,7 @@ use crate::client::Client;
 use crate::job;
 use crate::key_list::{KeyList, default_if_unusable};
 use crate::lock::{Attempt, Lock, newest};
-use crate::recorder::action_log::ActionKind;
+use crate::recorder::action_log::{self, ActionKind};
 use crate::recorder::incident_log::{self, LogChange};
 use crate::recorder::{budget, statistics, stored};
 use crate::records;
@@ -35,8 +35,8 @@ impl Client {
     /// This is a job's runs (so the job runs again), an election's leader changes, a limiter's
     /// meter, or a slot count. It also deletes the key's pause, [history](Client::history),
     /// [incidents](Client::incidents) and [statistics](Client::experience). The key's
-    /// [operator actions](crate::OperatorAction) are kept, and this call is added to them. To run a
-    /// failed job again and keep its history, use [`Client::retry_job`].
+    /// [operator actions](crate::OperatorAction) are kept without their reasons, and this call is
+    /// added to them. To run a failed job again and keep its history, use [`Client::retry_job`].
     ///
     /// # Cancel safety
     ///
@@ -89,9 +89,14 @@ impl Client {
             default_if_unusable(budget::refund(handle, &past).await)?;
             // If the release fails, the hold simply expires.
             guard.release().await.ok();
+            forgotten = Forgotten::Done;
+        }
+        let erased = default_if_unusable(action_log::erase_reasons(handle, key).await);
+        if forgotten == Forgotten::Done || matches!(erased, Ok(true)) {
             self.record_action(ActionKind::Forget, key).await;
             forgotten = Forgotten::Done;
         }
+        erased?;
         // A key may have incidents even if its history did not fit the budget.
         default_if_unusable(incident_log::write(handle, &[LogChange::Forget(key.clone())]).await)?;
         job::unlist(handle, key).await?;

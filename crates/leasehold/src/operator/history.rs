@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::client::Client;
 use crate::job::{self, PastRun, RunState};
 use crate::key_list::default_if_unusable;
-use crate::recorder::action_log::{ActionKind, ActionReader, OperatorAction, StoredAction};
+use crate::recorder::action_log::{ActionKind, ActionReader, Logged, OperatorAction, StoredAction};
 use crate::recorder::incident_log::{self, LogChange, StoredIncident};
 use crate::recorder::stored::{self, HoldState, MAX_ENTRIES, StoredHistory, StoredHold, id_of};
 use crate::recorder::{MAX_END_WRITE_LAG, budget, hold_from_party};
@@ -40,6 +40,8 @@ pub struct KeyHistory {
     pub runs: Vec<PastRun>,
     /// Up to 20 recent operator actions on the key, oldest first.
     pub actions: Vec<OperatorAction>,
+    /// Actions up to this time may be missing, because they were dropped to make room for others.
+    pub actions_dropped_until: Option<Duration>,
     /// How many holds were omitted because they were too old or the key was too busy.
     pub left_out: u64,
     /// If `false`, `left_out` is a lower bound, because short-lived processes could not count their
@@ -141,6 +143,7 @@ impl KeyHistory {
         self.runs = runs.map(|(run, _)| run.clone()).collect();
         self.holds.retain(|hold| hold.began <= last && first <= hold.ended.unwrap_or(now));
         self.actions.retain(|action| action.is_during(first, last));
+        self.actions_dropped_until = self.actions_dropped_until.filter(|until| first <= *until);
         self.is_complete = self.complete_since <= first && first <= now;
         self
     }
@@ -198,6 +201,7 @@ impl Client {
         );
         let (own, ledger, logged) =
             (own?.written, default_if_unusable(ledger.map(|found| found.body))?, logged?);
+        let Logged { actions: logged, dropped_until: actions_dropped_until } = logged;
         let (kind, job) = match own.and_then(|own| records::primitive(&own.value)).as_deref() {
             Some("election") => (KeyKind::Office, None),
             Some("job") => (
@@ -225,6 +229,7 @@ impl Client {
             holds,
             runs,
             actions,
+            actions_dropped_until,
             left_out,
             left_out_is_exact,
             complete_since,

@@ -44,6 +44,8 @@ pub struct Incidents {
     pub list: Vec<Incident>,
     /// The operator actions, oldest first. A `forget` deletes its key's earlier incidents.
     pub actions: Vec<OperatorAction>,
+    /// Actions up to this time may be missing, because they were dropped to make room for others.
+    pub actions_dropped_until: Option<Duration>,
     /// The storage used by history.
     pub budget: HistoryBudget,
     /// Incidents may be missing up to each of these times, for the given reason.
@@ -176,6 +178,7 @@ impl Incidents {
     pub fn since(mut self, time: Duration) -> Self {
         self.list.retain(|incident| time <= incident.at);
         self.actions.retain(|action| action.is_during(time, Duration::MAX));
+        self.actions_dropped_until = self.actions_dropped_until.filter(|until| time <= *until);
         self.since = self.since.max(time);
         self
     }
@@ -311,6 +314,7 @@ impl Client {
             since,
             list: Vec::new(),
             actions: Vec::new(),
+            actions_dropped_until: None,
             budget,
             gaps: Vec::new(),
             began: None,
@@ -320,6 +324,7 @@ impl Client {
             shard.list.retain(|incident| !all.list.contains(incident));
             shard.actions.retain(|action| !all.actions.contains(action));
             all.actions.extend(shard.actions);
+            all.actions_dropped_until = all.actions_dropped_until.max(shard.actions_dropped_until);
             all.now = all.now.max(shard.now);
             all.list.extend(shard.list);
             all.gaps.extend(shard.gaps);
@@ -403,7 +408,8 @@ async fn shard_incidents(handle: &Handle) -> Result<Incidents> {
         now: Duration::from_millis(now),
         since: Duration::ZERO,
         list: log.incidents.into_iter().map(Incident::from).collect(),
-        actions,
+        actions: actions.actions,
+        actions_dropped_until: actions.dropped_until,
         budget: HistoryBudget { used: ledger.used(now), limit: ledger.limit() },
         gaps: gaps.collect(),
         began: ledger.since.map(Duration::from_millis),

@@ -15,14 +15,16 @@ use leasehold_core::line::Share;
 use leasehold_core::queue::LINGER_PATIENCE;
 use leasehold_core::{Claim, Enter, Key, Line, Note, Party, Place, SessionId, Terms, Timing};
 use leasehold_store::error::{ErrorKind, Result};
+use leasehold_store::property::Property;
 
 use crate::client::Client;
-use crate::clock;
+use crate::key_list::default_if_unusable;
 use crate::lock::Lock;
 use crate::recorder::action_log::{ActionKind, StoredAction};
 use crate::recorder::redact::redacted;
-use crate::recorder::stored::truncated;
+use crate::recorder::stored::{self, truncated};
 use crate::session::frozen::MAX_MISMATCH_RETRIES;
+use crate::{clock, records};
 
 const ATTEMPT: &str = "freeze";
 
@@ -63,7 +65,8 @@ impl Client {
     ///
     /// [`ErrorKind::Unsupported`] if the store does not support freezes, or [`ErrorKind::Invalid`]
     /// if `reason` is blank or exceeds 1000 bytes, or `length` is not between the store's minimum
-    /// TTL and [`Timing::MAX_FREEZE`]. Retry after a transient store error.
+    /// TTL and [`Timing::MAX_FREEZE`]. A key that looks like a pattern, such as `deploy/*`, is also
+    /// invalid unless the store knows that exact key. Retry after a transient store error.
     pub async fn freeze(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -95,6 +98,7 @@ impl Client {
         let owner = Note::new(&[Party::FREEZE_OWNER, by].concat())
             .map_err(|error| lock.error(ErrorKind::Invalid, ATTEMPT, error.to_string()))?;
         lock.handle().shared.gate.ensure_open().await?;
+        reject_pattern(&lock, ATTEMPT).await?;
         self.release_idle(lock.key().clone()).await?;
         let (terms, mut repeats) = (Terms { ttl: length, owner, detached: true }, 0);
         let (claim, ahead) = loop {
@@ -127,9 +131,10 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// Fails if a store request fails.
+    /// Fails if a store request fails, or if `key` is a pattern as for [`Client::freeze`].
     pub async fn unfreeze(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<bool> {
         let lock = self.mutex(key)?;
+        reject_pattern(&lock, "unfreeze").await?;
         let Line { holders, waiters, .. } = read_queue(&lock).await?;
         let mut has_ended = false;
         for freeze in holders.iter().chain(&waiters).filter(|party| party.is_freeze()) {
@@ -140,6 +145,30 @@ impl Client {
         }
         Ok(has_ended)
     }
+}
+
+/// Rejects a key that looks like a pattern or a prefix, unless it has a queue, a record or a
+/// history. Such keys are valid, but an operator who means a pattern would affect nothing.
+async fn reject_pattern(lock: &Lock, attempt: &'static str) -> Result<()> {
+    let (handle, key) = (lock.handle(), lock.key());
+    if !key.as_str().contains(['*', '?']) && !key.as_str().ends_with('/') {
+        return Ok(());
+    }
+    let line = read_queue(lock).await?;
+    if !line.holders.is_empty() || !line.waiters.is_empty() {
+        return Ok(());
+    }
+    if handle.store().guarantees().has(Property::Records) {
+        for name in std::iter::once(key.clone()).chain(stored::name(key)) {
+            let written = records::reading(handle, &name).await.map(|reading| reading.written);
+            if default_if_unusable(written)?.is_some_and(|written| !written.value.is_empty()) {
+                return Ok(());
+            }
+        }
+    }
+    let detail = "patterns and prefixes are not supported, so name each key. If this is the exact \
+                  key, first lock it once with `leasehold run KEY -- true`";
+    Err(lock.error(ErrorKind::Invalid, attempt, detail))
 }
 
 /// Queues the freeze's claim, and returns it with the waiters that it overtook.
@@ -218,12 +247,6 @@ async fn replace_older(lock: &Lock, freeze: &Claim, length: Duration) -> Result<
         warnings.push(format!(
             "another program holds {key:?}. If it does not use a queue, as on Redis, the freeze \
              does not block its next holders. Freeze the key again until this warning disappears"
-        ));
-    }
-    if key.contains(['*', '?']) || key.ends_with('/') {
-        warnings.push(format!(
-            "only the exact key {key:?} is frozen, because freezes do not support patterns or \
-             prefixes. Freeze each key by name"
         ));
     }
     Ok(Frozen { holders, warnings })

@@ -127,6 +127,9 @@ pub(crate) struct StoredAction {
     at: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     until: Option<u64>,
+    /// The time of the latest action on this key that was dropped to make room.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    dropped: Option<u64>,
 }
 
 impl StoredAction {
@@ -141,6 +144,7 @@ impl StoredAction {
             version: None,
             at: 0,
             until: None,
+            dropped: None,
         }
     }
 
@@ -175,10 +179,24 @@ impl StoredAction {
 struct Page {
     /// Oldest first.
     actions: Vec<StoredAction>,
+    /// The time of the latest dropped action whose key had no other action left to record that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    dropped: Option<u64>,
 }
 
 impl Page {
+    /// The actions on the keys that `is_wanted` selects.
+    fn select(&self, is_wanted: impl Fn(&str) -> bool) -> Logged {
+        let wanted = self.actions.iter().filter(|action| is_wanted(&action.key));
+        let dropped = wanted.clone().map(|action| action.dropped).fold(self.dropped, Option::max);
+        Logged {
+            actions: wanted.cloned().filter_map(StoredAction::into_public).collect(),
+            dropped_until: dropped.map(Duration::from_millis),
+        }
+    }
+
     fn add(&mut self, new: StoredAction) {
+        self.dropped = self.dropped.filter(|at| new.at.saturating_sub(*at) <= RUN_RETENTION_MS);
         self.actions
             .retain(|old| new.at.saturating_sub(old.until.unwrap_or(old.at)) <= RUN_RETENTION_MS);
         let mut count = 0;
@@ -207,13 +225,17 @@ impl Page {
 
     /// Drops the oldest candidate of the most common kind, so that a script that repeats one action
     /// thousands of times cannot hide the others.
-    fn drop_one(&mut self, is_candidate: impl Fn(&StoredAction) -> bool) -> Option<StoredAction> {
+    fn drop_one(&mut self, is_candidate: impl Fn(&StoredAction) -> bool) -> Option<()> {
         let mut kinds: HashMap<&str, (usize, Reverse<usize>)> = HashMap::new();
         for (index, action) in self.actions.iter().enumerate().filter(|(_, it)| is_candidate(it)) {
             kinds.entry(&action.kind).or_insert((0, Reverse(index))).0 += 1;
         }
         let (_, Reverse(oldest)) = kinds.into_values().max()?;
-        Some(self.actions.remove(oldest))
+        let removed = self.actions.remove(oldest);
+        let heir = self.actions.iter_mut().rfind(|action| action.key == removed.key);
+        let dropped = heir.map_or(&mut self.dropped, |heir| &mut heir.dropped);
+        *dropped = (*dropped).max(removed.dropped).max(Some(removed.at));
+        Some(())
     }
 }
 
@@ -251,7 +273,8 @@ async fn write(handle: &Handle, mut action: StoredAction) -> Result<()> {
         }
         let mut page = body.unwrap_or_default();
         // A write that was reported as a conflict may have been applied.
-        if is_repeated && page.actions.contains(&action) {
+        let is_ours = |it: &StoredAction| StoredAction { dropped: None, ..it.clone() } == action;
+        if is_repeated && page.actions.iter().any(is_ours) {
             return Ok(());
         }
         page.add(action.clone());
@@ -265,26 +288,61 @@ async fn write(handle: &Handle, mut action: StoredAction) -> Result<()> {
     }
 }
 
-/// Caches one shard's pages, so that each is read at most once.
-#[derive(Default)]
-pub(crate) struct ActionReader([OnceCell<Vec<OperatorAction>>; PAGES]);
-
-impl ActionReader {
-    /// The actions on `key`, oldest first.
-    pub(crate) async fn of_key(&self, handle: &Handle, key: &Key) -> Result<Vec<OperatorAction>> {
-        let page = page_of(key.as_str());
-        let actions = self.0[page].get_or_try_init(|| Box::pin(read_page(handle, page))).await?;
-        Ok(actions.iter().filter(|action| action.key == key.as_str()).cloned().collect())
+/// Erases the reasons of the actions on `key`, and returns whether any but a `forget` had one.
+pub(crate) async fn erase_reasons(handle: &Handle, key: &Key) -> Result<bool> {
+    let (name, mut backoff) = (name(page_of(key.as_str())), random::backoff(CONFLICT_BACKOFF));
+    let has_reason = |it: &StoredAction| it.key == key.as_str() && !it.reason.is_empty();
+    let mut is_erased = false;
+    loop {
+        let ReadResult { body, version, .. } =
+            store_wide::read::<Page>(handle, &name, KIND).await?;
+        let Some(mut page) = body.filter(|page| page.actions.iter().any(has_reason)) else {
+            return Ok(is_erased);
+        };
+        for action in page.actions.iter_mut().filter(|action| has_reason(action)) {
+            is_erased |= action.kind() != Some(ActionKind::Forget);
+            action.reason.clear();
+        }
+        let record = page.into_record().unwrap_or_else(Record::empty);
+        if store_wide::write(handle, &name, version, &record).await? {
+            return Ok(is_erased);
+        }
+        tokio::time::sleep(backoff.next_wait()).await;
     }
 }
 
-/// The actions on all of a shard's keys. Each key's actions are in order.
-pub(crate) async fn of_shard(handle: &Handle) -> Result<Vec<OperatorAction>> {
-    Ok(try_join_all((0..PAGES).map(|page| read_page(handle, page))).await?.concat())
+/// Actions read from the log. Each key's actions are in order, oldest first.
+#[derive(Debug, Default)]
+pub(crate) struct Logged {
+    pub(crate) actions: Vec<OperatorAction>,
+    /// Actions up to this time may be missing, because they were dropped to make room.
+    pub(crate) dropped_until: Option<Duration>,
 }
 
-async fn read_page(handle: &Handle, page: usize) -> Result<Vec<OperatorAction>> {
+/// Caches one shard's pages, so that each is read at most once.
+#[derive(Default)]
+pub(crate) struct ActionReader([OnceCell<Page>; PAGES]);
+
+impl ActionReader {
+    pub(crate) async fn of_key(&self, handle: &Handle, key: &Key) -> Result<Logged> {
+        let page = page_of(key.as_str());
+        let page = self.0[page].get_or_try_init(|| Box::pin(read_page(handle, page))).await?;
+        Ok(page.select(|other| other == key.as_str()))
+    }
+}
+
+/// The actions on all of a shard's keys.
+pub(crate) async fn of_shard(handle: &Handle) -> Result<Logged> {
+    let mut all = Logged::default();
+    for page in try_join_all((0..PAGES).map(|page| read_page(handle, page))).await? {
+        let Logged { actions, dropped_until } = page.select(|_| true);
+        all.actions.extend(actions);
+        all.dropped_until = all.dropped_until.max(dropped_until);
+    }
+    Ok(all)
+}
+
+async fn read_page(handle: &Handle, page: usize) -> Result<Page> {
     let found = store_wide::read::<Page>(handle, &name(page), KIND).await;
-    let page = default_if_unusable(found.map(|found| found.body))?.unwrap_or_default();
-    Ok(page.actions.into_iter().filter_map(StoredAction::into_public).collect())
+    Ok(default_if_unusable(found.map(|found| found.body))?.unwrap_or_default())
 }

@@ -30,6 +30,12 @@ pub struct History {
     /// Up to 20 recent operator actions on the key, oldest first. Omitted if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actions: Option<Vec<OperatorAction>>,
+    /// Actions up to this time may be missing, because they were dropped to make room for others.
+    /// Omitted if none were dropped.
+    #[serde(rename = "actions_dropped_until_unix_ms", with = "as_millis::option", default)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u64>)]
+    pub actions_dropped_until: Option<Duration>,
     /// How many holds were omitted because they are too old or the key was very busy.
     pub left_out: u64,
     /// If `false`, more holds may have been omitted.
@@ -53,6 +59,7 @@ impl From<KeyHistory> for History {
             holds: history.holds.into_iter().map(PastHold::from).collect(),
             runs: history.runs.iter().map(|run| PastRun::new(run, history.now)).collect(),
             actions: OperatorAction::list(history.actions),
+            actions_dropped_until: history.actions_dropped_until,
             left_out: history.left_out,
             left_out_is_exact: history.left_out_is_exact,
             complete_since: history.complete_since,

@@ -27,6 +27,12 @@ pub struct Incidents {
     /// earlier incidents, which does not affect `is_complete`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actions: Option<Vec<OperatorAction>>,
+    /// Actions up to this time may be missing, because they were dropped to make room for others.
+    /// Omitted if none were dropped.
+    #[serde(rename = "actions_dropped_until_unix_ms", with = "as_millis::option", default)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u64>)]
+    pub actions_dropped_until: Option<Duration>,
     /// How far back the data goes without a gap. Missing job runs are detected, but not holds that
     /// clients did not record.
     #[serde(rename = "complete_since_unix_ms", with = "as_millis")]
@@ -55,6 +61,7 @@ impl From<leasehold::Incidents> for Incidents {
             history_bytes: incidents.budget.used,
             history_budget_bytes: incidents.budget.limit,
             actions: OperatorAction::list(incidents.actions),
+            actions_dropped_until: incidents.actions_dropped_until,
             incidents: incidents.list.into_iter().map(Incident::from).collect(),
         }
     }

@@ -8,13 +8,16 @@ use leasehold_operations::json::OperatorAction;
 use super::table::{DAY_AND_TIME, local, table};
 use crate::output::printable;
 
-pub(super) fn section(actions: Option<&[OperatorAction]>) -> String {
-    let Some(actions) = actions else { return String::new() };
+pub(super) fn section(actions: Option<&[OperatorAction]>, dropped: Option<Duration>) -> String {
     let time = |time| local(time, DAY_AND_TIME);
+    let dropped = dropped.map_or_else(String::new, |until| {
+        format!("operator actions until {} may be missing, because the log was full\n", time(until))
+    });
+    let Some(actions) = actions else { return dropped };
     let row = |it: &OperatorAction| {
         [time(it.at), printable(&it.key), printable(&it.by), describe(it, time)]
     };
-    format!("\n{}", table(["when", "key", "operator", "action"], actions.iter().map(row)))
+    format!("\n{}{dropped}", table(["when", "key", "operator", "action"], actions.iter().map(row)))
 }
 
 /// Describes what an action did and why. `time` formats its end.

@@ -43,7 +43,7 @@ fn human(incidents: &Incidents, store: &str) -> String {
         text.push('\n');
         text += &table(["when", "key", "who", "what"], incidents.incidents.iter().map(row));
     }
-    text += &actions::section(incidents.actions.as_deref());
+    text += &actions::section(incidents.actions.as_deref(), incidents.actions_dropped_until);
     text.push('\n');
     let forgotten = if has_forgotten { "forgotten keys and " } else { "" };
     let reach = match incidents.complete_since {
