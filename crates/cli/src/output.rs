@@ -1,7 +1,7 @@
 //! Prints messages to stderr, and results to stdout as text or JSON.
 
 use std::fmt::{Display, Write as _};
-use std::io::{self, IsTerminal as _, Write as _};
+use std::io::{self, IsTerminal as _};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -120,7 +120,15 @@ impl Output {
 
     /// Prints a result. A closed pipe (`| head`) is not an error and does not change the exit code.
     pub(crate) fn print(self, text: &str) -> Result<(), Failure> {
-        let mut stdout = AutoStream::new(io::stdout(), self.colour);
+        Self::write_result(AutoStream::new(io::stdout(), self.colour), text)
+    }
+
+    /// Like [`Self::print`], for the user's own data, which must keep its control characters.
+    pub(crate) fn print_raw(text: &str) -> Result<(), Failure> {
+        Self::write_result(io::stdout(), text)
+    }
+
+    fn write_result(mut stdout: impl io::Write, text: &str) -> Result<(), Failure> {
         let written = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush());
         written.or_else(|error| {
             if error.kind() == io::ErrorKind::BrokenPipe {

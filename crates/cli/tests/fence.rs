@@ -33,7 +33,7 @@ fn check_accepts_and_refuses_across_processes() {
     assert!(lab.path("state/leasehold/fences.db").exists());
     // Another resource and another file have not seen the fence.
     assert_eq!(check(&["jobs/43", "--fence", "1"]).code, Some(0));
-    assert_eq!(check(&["jobs/42", "--fence", "1", "--fences", "new/other.db"]).code, Some(0));
+    assert_eq!(check(&["jobs/42", "--fence", "1", "--fences", "other.db"]).code, Some(0));
 
     for (fence, accepted, code) in [(35, true, 0), (34, false, 98)] {
         let done = check(&["jobs/42", "--json", "--fence", &fence.to_string()]);
@@ -58,7 +58,7 @@ fn a_write_that_fails_leaves_nothing_beside_the_file() {
     let new = std::fs::File::open(lab.path("new")).unwrap();
     let done = Process::of(command.stdin(new)).finish();
     assert_eq!(done.code, Some(69), "{done:?}");
-    assert!(lab.path("f.fence").exists() && !lab.path("f.fence.data").exists());
+    assert!(!lab.path("f").exists() && !lab.path("f.fence.data").exists());
 }
 
 #[test]
@@ -217,4 +217,26 @@ fn the_tables_of_transactions_fit_beside_the_other_sql() {
     );
     let ran = Command::new("sqlite3").args(["-bail", ":memory:", &script]).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&ran.stdout).trim(), "7|0", "{ran:?}");
+}
+
+#[test]
+fn a_failed_producer_does_not_replace_the_file() {
+    let lab = Lab::new();
+    for (script, code, contents) in [
+        ("true | $W", 0, ""),
+        ("$W -- echo good", 0, "good\n"),
+        ("false | $W", 65, "good\n"),
+        ("$W -- sh -c 'echo half; exit 3'", 3, "good\n"),
+        ("$W -- sh -c 'echo half; kill -KILL $$'", 70, "good\n"),
+        ("$W -- no-such-program", 127, "good\n"),
+        ("$W -- true", 0, ""),
+        ("echo piped | $W", 0, "piped\n"),
+        ("$W < /dev/null", 0, ""),
+    ] {
+        let mut shell = Command::new("sh");
+        shell.args(["-c", script]).env("W", format!("{LEASEHOLD} fence write f --fence 1"));
+        let done = Process::of(lab.prepare(&mut shell)).finish();
+        let written = std::fs::read_to_string(lab.path("f")).unwrap();
+        assert_eq!((done.code, written.as_str()), (Some(code), contents), "{script}: {done:?}");
+    }
 }

@@ -138,3 +138,25 @@ fn a_typed_result_is_printed_as_plain_json() {
         assert_eq!(replay.stderr.contains("newer"), printed.is_empty(), "{replay:?}");
     }
 }
+
+#[test]
+fn a_result_and_a_key_keep_their_control_characters() {
+    let lab = Lab::new();
+    for _ in 0..2 {
+        let done =
+            shell(&lab, r#"$L idempotent k -- sh -c 'printf "a\033[1mb\001" > $LEASEHOLD_RESULT'"#);
+        assert_eq!(done.stdout, "a\x1b[1mb\x01", "{done:?}");
+    }
+    let done = lab.run(&["acquire", "--any", "a\x1b[1mb", "--ttl=30s", "--shell"]);
+    assert!(done.stdout.contains("LEASEHOLD_KEY='a\x1b[1mb'"), "{done:?}");
+}
+
+#[test]
+fn input_that_exceeds_the_memory_limit_is_streamed() {
+    let lab = Lab::new();
+    let limited = "head -c 80M /dev/zero | prlimit --data=70000000 $L";
+    for rest in ["idempotent k --payload - -- wc -c", "fence write f --fence 1 && wc -c < f"] {
+        let done = shell(&lab, &format!("{limited} {rest}"));
+        assert_eq!((done.code, done.stdout.trim()), (Some(0), "83886080"), "{done:?}");
+    }
+}

@@ -184,3 +184,16 @@ fn no_refusal_repeats_escapes_or_much_text() {
     let done = run(&lab, "inspect k redis://u:sesame@h");
     assert!(done.code == Some(64) && !done.stderr.contains("sesame"), "{done:?}");
 }
+
+#[test]
+fn a_command_without_dashes_gets_the_right_usage() {
+    let lab = Lab::new();
+    for (line, usage) in [
+        ("idempotent k ./handle.sh", "idempotent KEY -- ./handle.sh"),
+        ("partitions orders --count 2 ./consume.sh", "partitions GROUP -- ./consume.sh"),
+        ("fence write f ./produce.sh", "fence write FILE -- ./produce.sh"),
+    ] {
+        let done = run(&lab, line);
+        assert!(done.code == Some(64) && done.stderr.contains(usage), "{done:?}");
+    }
+}

@@ -1,5 +1,6 @@
 //! The arguments of `fence` and its subcommands.
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::builder::PossibleValue;
@@ -67,7 +68,11 @@ pub(crate) struct FenceCheck {
     pub(crate) fences: Option<PathBuf>,
 }
 
-/// Replace a file with stdin, unless it has seen a higher fencing token
+/// Replace a file, unless it has seen a higher fencing token
+///
+/// The new contents are CMD's output. If CMD fails, the file is unchanged, and leasehold exits with
+/// CMD's exit code. Without CMD, the contents are read from stdin. A pipe does not show whether its
+/// producer failed, so an empty pipe never replaces existing contents (exit code 65).
 ///
 /// The highest token is stored in FILE.fence, and writers lock FILE.fence.lock. The file is
 /// replaced atomically, even if the machine crashes. Every writer of the file must use this method.
@@ -80,6 +85,9 @@ pub(crate) struct FenceWrite {
     pub(crate) file: PathBuf,
     #[command(flatten)]
     pub(crate) fence: FenceArgs,
+    /// The command that prints the new contents, and its arguments
+    #[arg(last = true, value_name = "CMD")]
+    pub(crate) command: Vec<OsString>,
 }
 
 /// Print the SQL that fences writes in a database

@@ -23,8 +23,16 @@ const FAST_PATH_VERBS: [(&str, WithFlags); 6] = [
     ("check", GrantArgs::augment_args),
 ];
 
-/// The subcommands that get advice on how to pass a command.
-const VERBS_WITH_A_COMMAND: [&str; 4] = ["run", "once", "elect", "limit"];
+/// The subcommands that get advice on how to pass a command, each with its usage before `--`.
+const VERBS_WITH_A_COMMAND: [&str; 7] = [
+    "run KEY",
+    "once KEY",
+    "elect KEY",
+    "limit KEY",
+    "idempotent KEY",
+    "partitions GROUP",
+    "fence write FILE",
+];
 
 /// Parses the command line. `--color` is read separately, so that it also applies to usage errors.
 pub(crate) fn parse() -> Result<Args, clap::Error> {
@@ -185,7 +193,9 @@ fn advice(error: &mut clap::Error) -> Option<String> {
         let first = "put the subcommand first: leasehold run KEY -- CMD\n";
         return Some(format!("{}{advice}", if verb.is_none() { first } else { "" }));
     }
-    let verb = verb.filter(|verb| VERBS_WITH_A_COMMAND.contains(&verb.as_str()))?;
+    // `fence` has other subcommands, which take no command.
+    let verb = verb.filter(|verb| verb != "fence" || line.iter().any(|it| it == "write"))?;
+    let usage = VERBS_WITH_A_COMMAND.iter().find(|it| it.split(' ').next() == Some(&verb))?;
     // In `run -x -- CMD`, the key is parsed as a flag.
     if stray.starts_with('-') {
         let is_flag = error.get(ContextKind::SuggestedArg).is_some() || !may_be_the_key(whole);
@@ -197,7 +207,7 @@ fn advice(error: &mut clap::Error) -> Option<String> {
     }
     // In `run KEY CMD`, CMD's arguments would be parsed as leasehold's flags.
     let stray = redacted(&stray);
-    let advice = format!("put the command after --: leasehold {verb} KEY -- {stray} …");
+    let advice = format!("put the command after --: leasehold {usage} -- {stray} …");
     (!line.iter().any(|argument| argument == "--")).then_some(advice)
 }
 
@@ -208,7 +218,7 @@ fn may_be_the_key(argument: &str) -> bool {
     others.remove(at);
     let Err(error) = command().try_get_matches_from(others) else { return false };
     let missing = error.get(ContextKind::InvalidArg);
-    let is_key = |name: &String| name == "<KEY>" || name == "<NAME>";
+    let is_key = |name: &String| ["<KEY>", "<NAME>", "<GROUP>"].contains(&name.as_str());
     matches!(missing, Some(ContextValue::Strings(missing)) if missing.iter().any(is_key))
 }
 

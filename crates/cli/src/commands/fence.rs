@@ -1,15 +1,21 @@
 //! `leasehold fence`: rejects stale writes from scripts, and prints fencing code for databases.
 
-use std::io::Read as _;
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, Read, Seek as _};
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
 use leasehold::Fence;
 use leasehold::fence::{file, redis};
+use leasehold::internal::input::shown;
 use leasehold::transaction::Dialect;
 use leasehold_operations::{check_state_file, fence_sql, process_environment};
+use leasehold_system::{BACKEND, Backend, stdio};
 use serde::Serialize;
 
 use crate::args::{FenceArgs, FenceCheck, FenceSql, FenceVerb, FenceWrite};
+use crate::exec::child::cannot_start;
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 
@@ -90,13 +96,65 @@ fn advance(_fences: Option<PathBuf>, _resource: &str, _fence: Fence) -> leasehol
 
 fn write(args: &FenceWrite, output: Output) -> exit::Result {
     let fence = fence_of(&args.fence)?;
-    let mut contents = Vec::new();
-    // Read all input before locking the file, because its source may be slow.
-    std::io::stdin().lock().read_to_end(&mut contents).map_err(|error| {
-        Failure::new(exit::INTERNAL, format!("cannot read the contents from stdin: {error}"))
-    })?;
-    let written = file::write(&args.file, fence, &contents);
+    // Collect the contents before locking the file, because their source may be slow.
+    let contents = match args.command.split_first() {
+        Some((program, arguments)) => output_of(program, arguments, &args.file)?,
+        None => input_for(&args.file)?,
+    };
+    let written = file::write_from(&args.file, fence, contents);
     report(&args.file.to_string_lossy(), fence, written, &args.fence, output)
+}
+
+/// Runs the producer of `target`'s new contents, and returns them if it succeeds.
+fn output_of(program: &OsString, arguments: &[OsString], target: &Path) -> Result<File, Failure> {
+    let producer = Command::new(program).args(arguments).stdout(Stdio::piped()).spawn();
+    let mut producer = producer.map_err(|error| cannot_start(program, &error))?;
+    let contents =
+        spool(producer.stdout.take().ok_or_else(|| io::Error::other("no pipe"))?, target);
+    let (status, contents) = (producer.wait()?, contents?);
+    if status.success() {
+        return Ok(contents);
+    }
+    let code = status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(exit::INTERNAL);
+    let (program, target) = (shown(program), shown(target));
+    Err(Failure::new(code, format!("{program} failed ({status}), so {target} was not changed")))
+}
+
+/// Reads `target`'s new contents from stdin.
+fn input_for(target: &Path) -> Result<File, Failure> {
+    let contents = spool(io::stdin().lock(), target)?;
+    // Seeking fails on a pipe, except on Windows.
+    let is_pipe = BACKEND == Backend::Windows || stdio::input()?.stream_position().is_err();
+    if is_pipe && contents.metadata()?.len() == 0 && target.metadata().is_ok_and(|it| it.len() > 0)
+    {
+        let message = format!(
+            "{} was not changed, because the input is empty and its producer may have failed. Use \
+             `leasehold fence write FILE -- CMD`, which checks CMD's exit code and accepts empty \
+             output",
+            shown(target)
+        );
+        return Err(Failure::new(exit::DATA, message));
+    }
+    Ok(contents)
+}
+
+/// Copies `source` to an unnamed file. It is next to `target` if possible, because the temporary
+/// directory may be in memory.
+fn spool(mut source: impl Read, target: &Path) -> Result<File, Failure> {
+    let mut copy = || {
+        let nearby = tempfile::tempfile_in(std::path::absolute(target)?.with_file_name(""));
+        let mut file = nearby.or_else(|_| tempfile::tempfile())?;
+        io::copy(&mut source, &mut file)?;
+        file.rewind().map(|()| file)
+    };
+    copy().map_err(|error: io::Error| {
+        let is_full = matches!(
+            error.kind(),
+            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded | io::ErrorKind::FileTooLarge
+        );
+        let code = if is_full { exit::UNAVAILABLE } else { exit::INTERNAL };
+        Failure::new(code, format!("cannot collect the new contents of {}: {error}", shown(target)))
+    })
 }
 
 fn fence_of(args: &FenceArgs) -> Result<Fence, Failure> {

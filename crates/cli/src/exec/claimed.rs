@@ -189,7 +189,7 @@ fn build_idempotency_key(
     payload: Option<&Payload>,
 ) -> leasehold::Result<IdempotencyKey> {
     let id = client.idempotency_key(args.key.clone())?.keep(args.keep)?;
-    Ok(payload.into_iter().fold(id, |id, payload| id.payload(&payload.bytes)))
+    payload.into_iter().try_fold(id, |id, payload| id.fingerprint(&payload.fingerprint))
 }
 
 fn map_work<T>(
@@ -417,7 +417,7 @@ impl CommandRunner<'_> {
                 })
             }
             Backend::Gateway(remote) => {
-                let fingerprint = payload.map(Payload::fingerprint);
+                let fingerprint = payload.map(|payload| payload.fingerprint.clone());
                 let request = IdempotentRequest { keep_ms: Some(millis(args.keep)), fingerprint };
                 let attempt =
                     || remote.begin_id(&args.key, &request, may_wait).inspect_err(observe);

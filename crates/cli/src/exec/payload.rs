@@ -1,7 +1,7 @@
-//! Reads the payload of `leasehold idempotent`, and preserves stdin if the command needs it too.
+//! Hashes the payload of `leasehold idempotent`, and preserves stdin if the command needs it too.
 
-use std::fs::{self, File};
-use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _, SeekFrom, Write};
 use std::path::Path;
 use std::time::Duration;
 
@@ -16,46 +16,53 @@ const STDIN_PATHS: [&str; 3] = ["-", "/dev/stdin", "/dev/fd/0"];
 /// How often to retry a read when stdin has no data yet and the parent made it non-blocking.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
+const BUFFER_BYTES: usize = 64 << 10;
+
 pub(crate) struct Payload {
-    pub(crate) bytes: Vec<u8>,
+    /// The SHA-256 hash in hex, as `IdempotencyKey::payload` computes it.
+    pub(crate) fingerprint: String,
     /// A copy of stdin for the command, if stdin cannot be read twice.
     pub(crate) input: Option<File>,
 }
 
 impl Payload {
-    /// The SHA-256 hash in hex, as `IdempotencyKey::payload` computes it.
-    pub(crate) fn fingerprint(&self) -> String {
-        Sha256::digest(&self.bytes)
-            .iter()
-            .map(|byte| format!("{byte:02x}"))
-            .collect::<Vec<_>>()
-            .concat()
-    }
-
     pub(crate) fn read(path: &Path) -> io::Result<Self> {
         if !is_stdin(path) {
-            return Ok(Self { bytes: fs::read(path)?, input: None });
+            return Ok(Self { fingerprint: hash(&File::open(path)?, io::sink())?, input: None });
         }
         let mut stdin = stdio::input()?;
         if path != Path::new("-") && stdin.metadata()?.is_file() {
             // On macOS, reading /dev/stdin moves stdin's file position.
             let position = stdin.stream_position()?;
-            let bytes = fs::read(path)?;
+            let fingerprint = hash(&File::open(path)?, io::sink())?;
             stdin.seek(SeekFrom::Start(position))?;
-            return Ok(Self { bytes, input: None });
-        }
-        let mut bytes = Vec::new();
-        while let Err(error) = stdin.read_to_end(&mut bytes) {
-            if error.kind() != io::ErrorKind::WouldBlock {
-                return Err(error);
-            }
-            std::thread::sleep(POLL_INTERVAL);
+            return Ok(Self { fingerprint, input: None });
         }
         let mut copy = tempfile::tempfile()?;
-        copy.write_all(&bytes)?;
+        let fingerprint = hash(&stdin, &copy)?;
         copy.rewind()?;
-        Ok(Self { bytes, input: Some(copy) })
+        Ok(Self { fingerprint, input: Some(copy) })
     }
+}
+
+/// Hashes `source` while writing it to `copy`, in constant memory.
+fn hash(mut source: &File, mut copy: impl Write) -> io::Result<String> {
+    let (mut hash, mut buffer) = (Sha256::new(), vec![0; BUFFER_BYTES]);
+    loop {
+        match source.read(&mut buffer) {
+            Ok(0) => break,
+            Ok(length) => {
+                hash.update(&buffer[..length]);
+                copy.write_all(&buffer[..length])?;
+            }
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                std::thread::sleep(POLL_INTERVAL);
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat())
 }
 
 fn is_stdin(path: &Path) -> bool {

@@ -70,7 +70,7 @@ impl WorkWithResult {
 /// Prints the result of completed work. A failure is only a warning, because the work stays done.
 pub(crate) fn print(result: Option<&str>, output: Output) {
     match result.map(IdempotencyKey::plain_result) {
-        Some(Some(plain)) => output.print(plain).unwrap_or_else(|it| output.warn_anyway(it)),
+        Some(Some(plain)) => Output::print_raw(plain).unwrap_or_else(|it| output.warn_anyway(it)),
         Some(None) => output.warn_anyway(
             "the work is done, but its result was written by a newer version of leasehold. \
              Upgrade leasehold on this machine to read it",

@@ -34,7 +34,7 @@
 
 use std::ffi::OsString;
 use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use leasehold_core::Fence;
@@ -54,6 +54,15 @@ const NEWER_FORMAT_PREFIX: &[u8] = b"leasehold-fence/";
 /// [`ErrorKind::Stale`] for a stale token, in which case nothing changed. Other errors may leave
 /// the new token with the old file.
 pub fn write(path: &Path, token: Fence, contents: &[u8]) -> Result<()> {
+    write_from(path, token, contents)
+}
+
+/// Like [`write()`], but streams the contents. Other writers wait until `contents` has been read.
+///
+/// # Errors
+///
+/// The same as [`write()`]. If reading fails, the old file stays.
+pub fn write_from(path: &Path, token: Fence, contents: impl Read) -> Result<()> {
     guarded(path, token, |path| replace(path, &with_suffix(path, ".fence.data"), contents))
 }
 
@@ -145,7 +154,7 @@ fn read(kept: &Path) -> Result<Option<Fence>> {
 }
 
 /// Atomically replaces `path`.
-fn replace(path: &Path, temp_path: &Path, contents: &[u8]) -> io::Result<()> {
+fn replace(path: &Path, temp_path: &Path, mut contents: impl Read) -> io::Result<()> {
     let exists = match fs::metadata(path) {
         Ok(old) if old.is_file() => true,
         Ok(_) => {
@@ -161,7 +170,7 @@ fn replace(path: &Path, temp_path: &Path, contents: &[u8]) -> io::Result<()> {
         if exists {
             files::copy_rights(path, &file, temp_path)?;
         }
-        file.write_all(contents)?;
+        io::copy(&mut contents, &mut file)?;
         file.sync_all()?;
         drop(file);
         files::replace(temp_path, path)
