@@ -52,7 +52,7 @@ mod present {
         S: Subscriber + for<'span> LookupSpan<'span>,
     {
         let endpoint = variables::endpoint(&process, true, warnings)?;
-        let client = Client(web::agent(variables::timeout(&process)));
+        let client = Client(web::agent(&endpoint, variables::timeout(&process)));
         let Ok(exporter) = SpanExporter::builder().with_http().with_http_client(client).build()
         else {
             // Omit the error, because it contains the URL, which may include a password.

@@ -82,3 +82,20 @@ fn a_broken_configuration_file_is_not_quoted() {
         assert_eq!(shown(&done.stderr, "XkQz7W9"), None, "{text}: {done:?}");
     }
 }
+
+#[test]
+fn a_password_leaves_the_process_list() {
+    let redis = leasehold_testbed::Redis::start();
+    redis.cli(&["ACL", "SETUSER", "u", "on", ">XkQz7W9", "~*", "&*", "+@all"]);
+    let (lab, url) = (Lab::new(), format!("redis://u:XkQz7W9@127.0.0.1:{}", redis.port()));
+    let joined = format!("--store={url}");
+    for flags in [&["--store", &url][..], &[joined.as_str()]] {
+        let holder = lab.start_holding(flags, "env > seen; started; sleep 1000");
+        let line = std::fs::read_to_string(format!("/proc/{}/cmdline", holder.id())).unwrap();
+        let seen = lab.wait_for("seen");
+        assert!(line.contains("--store") && seen.contains("redis://u@"), "{line} {seen}");
+        assert_eq!(shown(&(line + &seen), "XkQz7W9"), None);
+        holder.signal("TERM");
+        holder.finish();
+    }
+}

@@ -1,5 +1,6 @@
 //! Information about this process: its parent, host, user and resource limits.
 
+use std::ffi::OsString;
 use std::io;
 
 /// Returns the parent's process id, or 0 if it is unavailable.
@@ -11,6 +12,21 @@ pub fn parent_id() -> u32 {
     return crate::win32::processes()
         .find(|process| process.id == std::process::id())
         .map_or(0, |process| process.parent);
+}
+
+/// Restarts this program in the same process, with a new command line (including the program's
+/// name) and additional variables. Returns `Ok` on Windows, which cannot do this.
+#[cfg_attr(windows, expect(unused_variables))]
+pub fn restart(line: &[OsString], variables: &[(&str, String)]) -> io::Result<()> {
+    #[cfg(unix)]
+    {
+        use std::os::unix::process::CommandExt as _;
+        let (name, arguments) = line.split_first().ok_or(io::ErrorKind::InvalidInput)?;
+        let mut command = std::process::Command::new(std::env::current_exe()?);
+        Err(command.arg0(name).args(arguments).envs(variables.iter().cloned()).exec())
+    }
+    #[cfg(windows)]
+    Ok(())
 }
 
 /// Returns this machine's host name.

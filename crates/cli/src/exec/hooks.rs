@@ -85,7 +85,8 @@ async fn send(url: String) -> Result<(), ureq::Error> {
     let (mut delays, mut time_limit) = (RETRY_DELAYS.into_iter(), FIRST_PING_TIMEOUT);
     loop {
         let url = url.clone();
-        let request = tokio::task::spawn_blocking(move || web::agent(time_limit).get(&url).call());
+        let request =
+            tokio::task::spawn_blocking(move || web::agent(&url, time_limit).get(&url).call());
         let Err(error) = request.await.map_err(io::Error::other)? else { return Ok(()) };
         let is_retryable = match error {
             ureq::Error::StatusCode(status) => matches!(status, 408 | 429 | 500..),

@@ -13,6 +13,8 @@ use leasehold_store::url::{Member, StoreUrl, Tls, encode_path, invalid};
 use parking_lot::Mutex;
 use rustls::ClientConfig;
 
+use crate::web;
+
 pub(super) const TOKEN_VARIABLE: &str = "LEASEHOLD_ACCESS_TOKEN";
 const OPTIONS: [&str; 4] = ["ca", "cert", "key", "credentials_file"];
 
@@ -115,6 +117,9 @@ fn parse_one(url: &str, provider: Option<&CredentialsProvider>) -> Result<Vec<Ad
 
 /// The proxy that `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY` select.
 fn proxy_for(gateway: &Uri, host_and_port: &str) -> Result<Option<Intercept>> {
+    if web::is_plain_loopback(gateway) {
+        return Ok(None);
+    }
     // Check `NO_PROXY` here too, because `Matcher` does not support ports, and does not apply `*`
     // to IP addresses.
     let exempt =

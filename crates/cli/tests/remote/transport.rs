@@ -129,10 +129,24 @@ fn a_proxy_that_rejects_its_password_is_named() {
     for (scheme, variable) in [("http", "HTTP_PROXY"), ("https", "HTTPS_PROXY")] {
         let command = ("LEASEHOLD_CREDENTIALS_COMMAND", "echo t0ken");
         let variables = [(variable, &*proxy), ("NO_PROXY", ""), ("no_proxy", ""), command];
-        let done = run_with(&lab, &format!("{scheme}://127.0.0.1:1"), &variables);
+        let done = run_with(&lab, &format!("{scheme}://gateway.invalid:1"), &variables);
         let blames_the_proxy = done.stderr.contains(&format!("user and password in {variable}"))
             && !done.stderr.contains("the password came from");
         assert!(done.code == Some(77) && blames_the_proxy, "{done:?}");
+    }
+}
+
+#[test]
+fn plain_requests_to_loopback_bypass_the_proxy() {
+    let lab = Lab::new();
+    let (gateway, (proxy, heads)) = (lab.gateway(&[]), server(|_, _| {}));
+    let proxy = format!("http://{proxy}");
+    for url in [gateway.url(), gateway.url().replace("127.0.0.1", "localhost")] {
+        for variable in ["HTTP_PROXY", "ALL_PROXY"] {
+            let variables = [(variable, &*proxy), ("NO_PROXY", ""), ("no_proxy", "")];
+            let done = run_with(&lab, &url, &variables);
+            assert!(done.code == Some(0) && heads.try_recv().is_err(), "{done:?}");
+        }
     }
 }
 
