@@ -65,9 +65,9 @@ store() {
 }
 
 # launch [VARIABLE=VALUE…] PROGRAM…: becomes a program of the tested system, which does not see the
-# user's configuration or default store.
+# user's configuration or SQLite file.
 launch() {
-    export XDG_CONFIG_HOME=$home XDG_STATE_HOME=$home APPDATA=$home LOCALAPPDATA=$home
+    export XDG_CONFIG_HOME=$home XDG_STATE_HOME=$home APPDATA=$home LOCALAPPDATA=$home LEASEHOLD_STORE=sqlite:
     while [[ $1 == [A-Z]*=* ]]; do
         export "${1?}"
         shift

@@ -76,12 +76,13 @@ try_commands() {
 # Under Wine 8, Node cannot write to a pipe of Linux, and Python cannot write to a file of Linux.
 piped() { "$@" 2>&1 | cat; }
 
-# All use the default store, in the prefix of Wine.
+# All use the per-user SQLite file, in the prefix of Wine.
 try_windows() {
     local python node command=(run hello -- cmd /c 'echo fencing token %LEASEHOLD_FENCE%')
     use_wine
     python=$(provide_for_windows python=3.11) node=$(provide_for_windows nodejs=20)
-    unset LEASEHOLD_STORE LEASEHOLD_CONFIG
+    unset LEASEHOLD_CONFIG
+    export LEASEHOLD_STORE=sqlite:
     mkdir "$root/two words" && cd "$root/two words"
 
     python3 -m zipfile --extract "$files"/leasehold-*-windows-x86_64.zip zip

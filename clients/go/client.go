@@ -61,7 +61,7 @@ const maxChildren = 4
 type Config struct {
 	// Store is the store's URL, such as "redis://localhost" or "sqlite:/var/lib/app/locks.db".
 	Store string
-	// DefaultStore allows Store to be empty, which selects the same store as "leasehold run".
+	// DefaultStore allows Store to be empty, which selects LEASEHOLD_STORE or the config file's store.
 	DefaultStore bool
 	// Command is the executable to run as the child process, followed by any arguments that go before
 	// "pipe". By default, the client uses the LEASEHOLD_PROGRAM environment variable, then the

@@ -470,8 +470,8 @@ export class Client {
   /** The URL of a store needs the package `leasehold-client-native`. Gateways have `http(s)://`. */
   constructor(gateways: string | readonly string[], options?: ClientOptions);
   /**
-   * The store of `leasehold run`: that of `LEASEHOLD_STORE`, or else of the configuration file, or
-   * else the embedded file of this user.
+   * Opens the store that `LEASEHOLD_STORE` or a configuration file names, and throws `Invalid` if
+   * there is none.
    */
   static default(options?: Omit<ClientOptions, "token" | "tls">): Client;
   /**

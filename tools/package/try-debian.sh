@@ -28,7 +28,7 @@ try_cli() {
     install_packages /files/leasehold_*.deb
     ls /usr/share/man/man1/leasehold-run.1.gz /usr/lib/systemd/system/leasehold.service >/dev/null
     takes_a_lock "The Debian package" leasehold "${RUN[@]}"
-    leasehold serve &
+    leasehold serve --store sqlite: &
     timeout 30 bash -c 'until leasehold -q serve --probe; do sleep 0.2; done'
     kill $!
     wait

@@ -71,8 +71,8 @@ class Client(Recipes):
         if not gateways:
             raise ValueError(
                 "no address given. Pass a store URL or a gateway address such as "
-                "http://127.0.0.1:7600, or call `Client.default()` to use the same store as the "
-                "CLI."
+                "http://127.0.0.1:7600, or call `Client.default()` to use the store in "
+                "LEASEHOLD_STORE."
             )
         if not all(isinstance(address, str) for address in gateways):
             raise TypeError(
@@ -96,8 +96,8 @@ class Client(Recipes):
         credentials_command: Iterable[str] | None = None,
         metric_keys: Iterable[str] | None = None,
     ) -> Client:
-        """Creates a client for the store that `leasehold run` uses: the one in LEASEHOLD_STORE or
-        the configuration file, or else this user's embedded store. Requires the native package."""
+        """Creates a client for the store that LEASEHOLD_STORE or a configuration file names, and
+        raises `Invalid` if there is none. Requires the native package."""
         return cls(
             ConfiguredUrl(default_store()),
             demand=demand,
@@ -515,7 +515,7 @@ class Client(Recipes):
         """Decorates a function to run as in `run_job`. A skipped call returns None, even if another
         client is still running the job. `key` may be a function of the call's arguments.
 
-            @client.once(lambda team: f"digests/{team}", cron="0 3 * * *")
+            @client.once(lambda team: f"digests/{team}", cron="0 3 * * *", zone="UTC")
             def send_digest(team):
                 send(team, fence=current_hold().fence)
 

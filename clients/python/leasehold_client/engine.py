@@ -95,7 +95,7 @@ def native_module() -> Any:
 
 
 def default_store() -> str:
-    """Returns the URL of the store that `leasehold run` uses."""
+    """Returns the URL of the store that `LEASEHOLD_STORE` or a config file names."""
     url, warnings = native_module().default_store()
     for warning in warnings:
         logger().warning("%s", warning)

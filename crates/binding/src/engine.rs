@@ -24,7 +24,7 @@ use crate::problem::{OPTIONAL_REQUEST_TIMEOUT, Problem, Result};
 /// Bounds the client cache, because every call may name a different owner.
 const MAX_CACHED_CLIENTS: usize = 16;
 
-/// Returns the store that `leasehold run` uses without `--store`.
+/// Returns the store that the environment or a configuration file names.
 pub fn default_store() -> Result<DefaultStore> {
     leasehold_operations::default_store().map_err(|error| Problem::invalid(error.message))
 }

@@ -88,3 +88,14 @@ fn sqlite_without_proc_is_refused_and_not_retried() {
     assert!(answer["problem"]["detail"].as_str().unwrap().contains("Mount /proc"), "{answer}");
     child.wait().unwrap();
 }
+
+#[test]
+fn a_client_without_a_url_needs_a_configured_store() {
+    let home = tempfile::tempdir().unwrap();
+    let mut command = Command::new(PROGRAM);
+    command.arg("pipe").env_clear().env("HOME", home.path());
+    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let answer = open(&mut child);
+    assert!(answer["problem"]["detail"].as_str().unwrap().contains("needs a store"), "{answer}");
+    child.wait().unwrap();
+}

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use clap::{Args as Group, ColorChoice, CommandFactory as _, Parser, Subcommand};
 use clap_complete::Shell;
 use leasehold::Key;
+use leasehold_operations::StoreUse;
 
 mod acquire;
 mod codes;
@@ -89,18 +90,20 @@ const COMMON: &str = "Options of every subcommand";
 /// Options that every subcommand accepts.
 #[derive(Debug, Group)]
 pub(crate) struct Common {
-    /// The store URL: sqlite:PATH, redis://HOST … [env: LEASEHOLD_STORE] [default: a per-user
-    /// SQLite file in the state directory]
+    /// The store URL: sqlite:PATH, redis://HOST … [env: LEASEHOLD_STORE]
     ///
-    /// The default store only coordinates one user's processes on one machine. For example, a lock
-    /// taken by root's cron job does not block a deploy user. To share locks between users, pass
-    /// the same store to both, or use --system.
+    /// `sqlite:` is a per-user file, which only coordinates one user's processes on one machine. To
+    /// share locks between users, pass the same store to both, or use --system.
+    ///
+    /// If no store is set, plain locks and the subcommands that inspect them use that file. Jobs,
+    /// elections, idempotency keys, partitions, rate limits, deployments and `serve` need a store,
+    /// and so does any lock in GitHub Actions, GitLab CI or Kubernetes, or under sudo.
     ///
     /// To use a gateway (`leasehold serve`), pass its address, such as https://HOST/PATH?ca=FILE,
     /// and set LEASEHOLD_ACCESS_TOKEN. Separate several hosts with commas for failover.
     ///
-    /// Other users on the machine can see command-line arguments. If the URL contains a password,
-    /// set it in the environment or the configuration file instead.
+    /// leasehold removes a URL with a password from the process list as soon as it starts, except
+    /// on Windows. A parent such as sudo still shows it, so prefer the variable or the file.
     #[arg(long, global = true, help_heading = COMMON, value_name = "URL")]
     pub(crate) store: Option<String>,
     /// Use the machine-wide store: --store sqlite:/var/lib/leasehold/leasehold.db
@@ -121,6 +124,8 @@ pub(crate) struct Common {
     pub(crate) credentials_command: Option<String>,
     /// Configuration file [env: LEASEHOLD_CONFIG] [default:
     /// $XDG_CONFIG_HOME/leasehold/config.toml]
+    ///
+    /// Settings that this file lacks are read from /etc/leasehold/config.toml, except on Windows.
     #[arg(long, global = true, help_heading = COMMON, value_name = "FILE")]
     pub(crate) config: Option<PathBuf>,
     /// When to use color; NO_COLOR is respected
@@ -140,6 +145,9 @@ pub(crate) struct Common {
     /// Log to stderr: -v logs each wait and hold, -vv also each renewal
     #[arg(short, long, global = true, help_heading = COMMON, action = clap::ArgAction::Count)]
     pub(crate) verbose: u8,
+    /// What the subcommand uses the store for. See `Verb::store_use`.
+    #[arg(skip)]
+    pub(crate) purpose: StoreUse,
 }
 
 /// The subcommands. Each must also be listed in `help::GROUPS`.
@@ -241,6 +249,29 @@ impl Verb {
             #[cfg(feature = "pipe")]
             Self::Pipe => true,
             _ => false,
+        }
+    }
+
+    /// Determines whether the subcommand may use the per-user SQLite file if no store is set.
+    pub(crate) fn store_use(&self) -> StoreUse {
+        match self {
+            Self::Run(RunArgs { choice, .. }) | Self::Acquire(AcquireArgs { choice, .. }) => {
+                let is_deployment = choice.newest || choice.sequence.is_some();
+                if is_deployment { StoreUse::Hosts("a deployment") } else { StoreUse::Lock }
+            }
+            Self::Once(_) | Self::Jobs(_) | Self::Pause(_) | Self::Resume(_) | Self::Retry(_) => {
+                StoreUse::Hosts("a job")
+            }
+            Self::Elect(_) | Self::Leader(_) => StoreUse::Hosts("an election"),
+            Self::Idempotent(_) => StoreUse::Hosts("an idempotency key"),
+            Self::Partitions(_) => StoreUse::Hosts("a partition group"),
+            Self::Limit(_) => StoreUse::Hosts("a rate limit"),
+            Self::Freeze(_) | Self::Unfreeze(_) => StoreUse::Hosts("a freeze"),
+            #[cfg(feature = "serve")]
+            Self::Serve(_) => StoreUse::Hosts("a gateway"),
+            #[cfg(feature = "pipe")]
+            Self::Pipe => StoreUse::CLIENT,
+            _ => StoreUse::Inspection,
         }
     }
 

@@ -27,6 +27,7 @@ use leasehold_system::signal;
 
 use crate::args::{Args, Verb, usage};
 use crate::commands::{demo, torture};
+use crate::config::passwords;
 use crate::exec::guardian;
 use crate::exit::Outcome;
 use crate::output::Output;
@@ -42,11 +43,17 @@ fn main() -> ExitCode {
     {
         return ended;
     }
-    let args = match usage::parse() {
+    let mut args = match usage::parse() {
         Ok(args) => args,
         Err(error) => return usage::explain(error),
     };
     let output = Output::new(&args.common);
+    if let Err(error) = passwords::hide(&mut args) {
+        output.warn_anyway(format_args!(
+            "cannot remove the password from the process list: {error}. Set LEASEHOLD_STORE instead"
+        ));
+    }
+    args.common.purpose = args.verb.store_use();
     if !args.verb.has_own_log() {
         log::init(&args, output);
     }

@@ -93,7 +93,7 @@ fn fill(lab: &Lab, store: Store) -> Value {
         }
         expected["jobs"] = owed::jobs_of(lab);
         if run(lab, "history --help", None).code == Some(0) {
-            exits(0, lab, "acquire broken", None);
+            exits(0, lab, "acquire broken --ttl 30s", None);
             exits(0, lab, "break broken --yes --reason hangs", None);
             let history = |key| exits(0, lab, &format!("history {key} --json"), None).json();
             let keys = ["fenced", "office", "broken", "job/version", "job/failed"];
@@ -195,7 +195,7 @@ fn holders_that_waited_stay(store: Store) {
             let token = grant["token"].as_str().unwrap_or_else(|| panic!("{key}: {grant}"));
             exits(0, lab, &format!("{verb} {key} --token {token}"), None);
         };
-        let ahead = exits(0, lab, &format!("acquire {key}"), None).json();
+        let ahead = exits(0, lab, &format!("acquire {key} --ttl 30s"), None).json();
         let place = recipes::place_at(&gateway, key);
         with("release", &ahead);
         let request = json!({ "ttl_ms": 50_000, "wait_ms": 10_000, "place": place });

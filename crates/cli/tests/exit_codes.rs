@@ -120,7 +120,7 @@ fn bad_usage_is_64_wherever_it_is() {
         &["run", "k", "--note", &note, "--", "true"],
         &["run", "k", "--demand", "speed", "--", "true"],
         &["run", "k", "--demand", "line,machines", "--", "true"],
-        &["acquire", "k", "--demand", "machines"],
+        &["acquire", "k", "--ttl=30s", "--demand", "machines"],
         &["doctor", "--demand", "machines"],
         &["check", "k"],
         &["check", "k", "--token", "nonsense"],
@@ -152,7 +152,7 @@ fn a_store_in_memory_is_refused_by_every_verb() {
     let lab = Lab::new();
     for verb in [
         &["run", "k", "--", "touch", "ran"][..],
-        &["acquire", "k"],
+        &["acquire", "k", "--ttl=30s"],
         &["limit", "k", "--rate", "1/s"],
         &["once", "k", "--every", "1h", "--", "touch", "ran"],
         &["elect", "k", "--", "touch", "ran"],
@@ -248,7 +248,7 @@ fn a_chosen_code_counts_before_the_lock_and_in_office() {
     let lab = Lab::new();
     for verb in [
         &["run", "k", "--slots", "stored", "--try"][..],
-        &["acquire", "k", "--slots", "stored", "--try"],
+        &["acquire", "k", "--ttl=30s", "--slots", "stored", "--try"],
         &["elect", "k", "--try"],
     ] {
         let mut arguments = verb.to_vec();
@@ -280,7 +280,7 @@ fn a_store_that_never_answers_is_69_and_not_a_busy_lock() {
 fn a_grant_that_cannot_be_printed_is_70_and_given_back() {
     let lab = Lab::new();
     let full = std::fs::OpenOptions::new().write(true).open("/dev/full").unwrap();
-    let done = Process::of(lab.leasehold(&["acquire", "k"]).stdout(full)).finish();
+    let done = Process::of(lab.leasehold(&["acquire", "k", "--ttl=30s"]).stdout(full)).finish();
     assert_eq!(done.code, Some(70), "{done:?}");
     assert_eq!(lab.run(&["run", "k", "--try", "--", "true"]).code, Some(0));
 }
@@ -306,7 +306,7 @@ fn busy_is_75_and_waited_too_long_is_124_or_as_wanted() {
     let both = ["--exit-code-busy", "124", "--exit-code-timeout", "0"];
     assert_eq!(run(&[&["--try"][..], &both].concat()).code, Some(124));
     assert_eq!(run(&[&[BRIEF][..], &both].concat()).code, Some(0));
-    assert_eq!(lab.run(&["acquire", "k", "--try"]).code, Some(75));
+    assert_eq!(lab.run(&["acquire", "k", "--ttl=30s", "--try"]).code, Some(75));
     assert_eq!(run(&["--wait", "0"]).code, Some(75), "no wait is a try");
     // cron would send a mail for each line.
     for verb in [&["run", "k"][..], &["run", "k", "--and", "free"], &["elect", "k"]] {
@@ -315,7 +315,7 @@ fn busy_is_75_and_waited_too_long_is_124_or_as_wanted() {
         let quiet = lab.run(&[verb, &["--try", "-q", "--", "true"]].concat());
         assert_eq!((quiet.code, quiet.stderr.as_str()), (Some(75), ""), "{verb:?}");
     }
-    let quiet = lab.run(&["acquire", "k", "--try", "-q"]);
+    let quiet = lab.run(&["acquire", "k", "--ttl=30s", "--try", "-q"]);
     assert_eq!((quiet.code, quiet.stderr.as_str()), (Some(75), ""));
     assert!(!lab.path("ran").exists());
     drop(holder);
@@ -525,7 +525,7 @@ fn a_demand_that_records_do_not_meet_names_its_origin() {
 #[test]
 fn a_demand_counts_for_locks_that_outlive_their_process() {
     let lab = Lab::new();
-    for verb in [&["acquire", "k"][..], &["serve", "--listen", "127.0.0.1:0"]] {
+    for verb in [&["acquire", "k", "--ttl=30s"][..], &["serve", "--listen", "127.0.0.1:0"]] {
         let done = lab.run(&[verb, &["--demand", "frees-at-once"]].concat());
         assert_eq!(done.code, Some(64), "{done:?}");
         assert!(done.stderr.contains("not for detached holds"), "{done:?}");

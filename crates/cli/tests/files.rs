@@ -66,7 +66,7 @@ fn certificates_settings_and_tokens_may_be_utf16() {
         command.env_remove("LEASEHOLD_STORE").env("LEASEHOLD_CONFIG", &config);
         command
     };
-    let held = Process::of(&mut leasehold(&["acquire", "k"])).finish();
+    let held = Process::of(&mut leasehold(&["acquire", "k", "--ttl=30s"])).finish();
     assert!(redis.holder("k").is_some(), "{held:?}");
     let token = saved("token", &format!("{}\n", held.json()["token"].as_str().unwrap()));
     let mut release = leasehold(&["release", "k", "--token", "-"]);

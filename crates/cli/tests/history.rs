@@ -49,7 +49,8 @@ fn the_history_says_who_held_a_key_and_how_it_ended() {
         // Only the record knows how long a holder waited.
         eventually("its beginning", || history(lab)["holds"][2]["waited_ms"].as_u64());
         drop(killed);
-        let token = lab.run(&["acquire", "k"]).json()["token"].as_str().unwrap().to_owned();
+        let token =
+            lab.run(&["acquire", "k", "--ttl=30s"]).json()["token"].as_str().unwrap().to_owned();
         assert_eq!(history(lab)["holds"][3]["state"], "held");
         assert_eq!(lab.run(&["release", "k", "--token", &token]).code, Some(0));
 

@@ -114,7 +114,14 @@ impl Lab {
                 command.env_remove(name);
             }
         }
+        // These change which store and time zone are accepted.
+        for name in
+            ["GITHUB_ACTIONS", "GITLAB_CI", "KUBERNETES_SERVICE_HOST", "SUDO_USER", "CRON_TZ"]
+        {
+            command.env_remove(name);
+        }
         command
+            .env("TZ", "UTC")
             .env("LEASEHOLD_STORE", self.store())
             .env("HOME", self.path(""))
             .env("XDG_CONFIG_HOME", self.path("config"))

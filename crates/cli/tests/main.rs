@@ -1,6 +1,7 @@
 //! The tests of the program: each starts the program itself.
 
 mod advise;
+mod background;
 #[cfg(all(feature = "serve", feature = "redlock", feature = "postgres", feature = "etcd"))]
 #[cfg(all(feature = "sqlite", feature = "zookeeper", feature = "cron", feature = "pipe"))]
 #[cfg(all(feature = "mysql", feature = "mongodb", feature = "kubernetes", feature = "s3"))]
@@ -25,6 +26,7 @@ mod guide;
 mod history;
 mod hooks;
 mod idempotent;
+mod implicit_store;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 mod incidents;
 #[cfg(all(feature = "kubernetes", feature = "cron"))]

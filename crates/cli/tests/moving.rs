@@ -81,7 +81,7 @@ fn a_fleet_moves_through_postgres_etcd_and_mysql_and_back() {
         assert_eq!(moved.code, Some(0), "{moved:?}");
         assert_closed(&old);
         assert!(fence(&new) > last, "{moved:?}");
-        let grant = new.run(&["acquire", "held"]).json();
+        let grant = new.run(&["acquire", "held", "--ttl=30s"]).json();
         assert_eq!(new.inspect("held")["holders"][0]["fence"], grant["fence"]);
         new.run(&["release", "held", "--token", grant["token"].as_str().unwrap()]);
         assert_remembers(&new);

@@ -39,7 +39,7 @@ fn no_verb_reports_a_holder_during_a_quarantine() {
             "run k --wait 1s -- true",
             "run k --and l --wait 1s -- true",
             "elect k --try -- true",
-            "acquire k --try",
+            "acquire k --ttl 30s --try",
             "once k --version 1 -- true",
         ] {
             if has_records || !words.starts_with("once") {

@@ -153,7 +153,7 @@ fn a_wait_for_stored_slots_outlasts_an_outage() {
     let waits = [
         &["run", "k", "--slots", "stored", "--wait", "1m", "--", "true"][..],
         &["run", "other", "--and", "k:slots=stored", "--wait", "1m", "--", "true"],
-        &["acquire", "k", "--slots", "stored", "--wait", "1m"],
+        &["acquire", "k", "--ttl=30s", "--slots", "stored", "--wait", "1m"],
     ];
     let waits: Vec<_> = (0..)
         .zip(waits)

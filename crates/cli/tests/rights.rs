@@ -49,7 +49,7 @@ impl Limited {
     /// Runs the verbs that work on every store.
     pub(crate) fn locks(&self) {
         self.expect(0, "run jobs/a --and jobs/b -- true");
-        let grant = self.expect(0, "acquire jobs/a --note x").json();
+        let grant = self.expect(0, "acquire jobs/a --ttl 30s --note x").json();
         let token = grant["token"].as_str().unwrap();
         self.expect(75, "run jobs/a --try -- true");
         self.expect(0, &format!("check jobs/a --token {token}"));
@@ -57,7 +57,7 @@ impl Limited {
         assert_eq!(self.expect(0, "ls jobs/").stdout, "jobs/a\n");
         assert!(self.expect(0, "inspect jobs/a").stdout.contains("held by"));
         self.expect(0, &format!("release jobs/a --token {token}"));
-        self.expect(0, "acquire jobs/a");
+        self.expect(0, "acquire jobs/a --ttl 30s");
         self.expect(0, "break jobs/a --yes");
         let told = self.run("doctor jobs/");
         assert!(told.stdout.contains("test lock: open"), "{told:?}");

@@ -212,7 +212,7 @@ fn a_wait_that_a_signal_ends_ends_by_that_signal() {
     for (name, number) in [("INT", 2), ("TERM", 15), ("HUP", 1), ("QUIT", 3)] {
         for verb in ["run", "acquire", "elect", "once"] {
             let waiting = match verb {
-                "acquire" => lab.start(&["acquire", "k"]),
+                "acquire" => lab.start(&["acquire", "k", "--ttl=30s"]),
                 "once" => lab.start_queued(&[
                     "once",
                     "k",
@@ -263,7 +263,8 @@ fn a_filter_of_the_output_can_write_the_rest() {
 #[test]
 fn a_daemon_that_is_ended_with_its_command_is_named() {
     let lab = Lab::new();
-    let script = "sleep 1000 & until grep -q sleep /proc/$!/comm; do :; done; echo \"sleep ($!)\"";
+    let script =
+        "setsid sleep 1000 & until grep -q sleep /proc/$!/comm; do :; done; echo \"sleep ($!)\"";
     let done = lab.run(&["-q", "run", "k", "--", "sh", "-c", script]);
     let told = format!("warning: stopping {}, which", done.stdout.trim());
     assert!(done.code == Some(0) && done.stderr.contains(&told), "{done:?}");

@@ -88,12 +88,12 @@ fn a_second_default_store_takes_no_lock_from_its_holder() {
     let run = |arguments: &[&str]| {
         Process::of(lab.leasehold(arguments).env_remove("LEASEHOLD_STORE")).finish()
     };
-    let grant = run(&["acquire", "k"]);
+    let grant = run(&["acquire", "k", "--ttl=30s"]);
     assert_eq!(grant.code, Some(0), "{grant:?}");
     let usual = lab.path(".local/state/leasehold");
     std::fs::create_dir_all(&usual).unwrap();
     std::fs::write(usual.join("leasehold.db"), "").unwrap();
-    assert_eq!(run(&["acquire", "other"]).code, Some(78));
+    assert_eq!(run(&["acquire", "other", "--ttl=30s"]).code, Some(78));
     let grant = grant.json();
     for verb in ["check", "renew", "release"] {
         let done = run(&[verb, "k", "--token", grant["token"].as_str().unwrap()]);
@@ -107,7 +107,7 @@ fn a_second_default_store_takes_no_lock_from_its_holder() {
 #[test]
 fn a_token_comes_from_the_environment_or_stdin() {
     let lab = Lab::new();
-    let grant = acquire(&lab, &[]);
+    let grant = acquire(&lab, &["--ttl=30s"]);
     let token = grant["token"].as_str().unwrap();
     let mut command = lab.leasehold(&["check", "k"]);
     assert_eq!(Process::of(command.env("LEASEHOLD_TOKEN", token)).finish().code, Some(0));
@@ -177,7 +177,7 @@ fn a_worker_of_the_queue_succeeds_only_with_all_results() {
 #[test]
 fn the_holder_of_a_grant_names_the_script_that_has_it() {
     let lab = Lab::new();
-    let done = shell(&lab, "leasehold acquire k > grant; leasehold inspect k; echo $$");
+    let done = shell(&lab, "leasehold acquire k --ttl 30s > grant; leasehold inspect k; echo $$");
     let script = done.stdout.lines().last().unwrap();
     let named = format!(" (acquire for process {script})  for ");
     assert!(done.code == Some(0) && done.stdout.contains(&named), "{done:?}");
@@ -201,19 +201,21 @@ fn an_eval_without_a_lock_fails() {
     let lab = Lab::new();
     let _holder = lab.start_holding(&[], "sleep 1000");
     for (options, code) in [
-        ("--try", 75),
+        ("--ttl 30s --try", 75),
+        ("--try", 64),
         ("--ttl 5", 64),
         ("--nonsense", 64),
         // Once, the script went on beside the holder.
-        ("--try --exit-code-busy 0", 64),
-        ("--wait 1s --exit-code-timeout 0", 64),
+        ("--ttl 30s --try --exit-code-busy 0", 64),
+        ("--ttl 30s --wait 1s --exit-code-timeout 0", 64),
     ] {
         let script = format!("eval \"$(leasehold acquire k {options} --shell)\" && touch ran");
         let done = shell(&lab, &script);
         assert!(done.code == Some(code) && !lab.path("ran").exists(), "{done:?}");
     }
     // Once, the script also went on if the program failed before its verb began.
-    let limited = "eval \"$(prlimit --nofile=7 leasehold acquire k --shell)\" && touch ran";
+    let limited =
+        "eval \"$(prlimit --nofile=7 leasehold acquire k --ttl 30s --shell)\" && touch ran";
     let done = shell(&lab, limited);
     assert!(done.code == Some(70) && !lab.path("ran").exists(), "{done:?}");
 }
@@ -260,7 +262,7 @@ fn inspect_shows_the_holder_and_who_waits_in_order() {
 fn ls_lists_the_keys_with_a_prefix() {
     let lab = Lab::new();
     for key in ["jobs/1", "jobs/\n2", "other"] {
-        assert_eq!(lab.run(&["acquire", key]).code, Some(0));
+        assert_eq!(lab.run(&["acquire", key, "--ttl=30s"]).code, Some(0));
     }
     assert_eq!(lab.run(&["ls"]).stdout, "jobs/\\n2\njobs/1\nother\n");
     assert_eq!(lab.run(&["ls", "jobs/1"]).stdout, "jobs/1\n");
@@ -293,7 +295,7 @@ fn break_asks_first_and_says_what_it_did() {
     let lab = Lab::new();
     let nobody = lab.run(&["break", "k", "--json", "--yes"]);
     assert_eq!(nobody.stdout, "{\"key\":\"k\",\"broken\":false,\"holders\":[]}\n");
-    let grant = acquire(&lab, &[]);
+    let grant = acquire(&lab, &["--ttl=30s"]);
     // There is no terminal on which to ask.
     let refused = lab.run(&["break", "k"]);
     assert_eq!(refused.code, Some(64), "{refused:?}");
@@ -309,10 +311,10 @@ fn break_asks_first_and_says_what_it_did() {
 #[test]
 fn break_with_a_fence_spares_a_later_holder() {
     let lab = Lab::new();
-    let fence = acquire(&lab, &[])["fence"].to_string();
+    let fence = acquire(&lab, &["--ttl=30s"])["fence"].to_string();
     let words = ["break", "k", "--yes", "--fence", &fence];
     assert!(lab.run(&words).stderr.contains("broke the hold"));
-    let later = acquire(&lab, &[]);
+    let later = acquire(&lab, &["--ttl=30s"]);
     let spared = lab.run(&words);
     assert!(spared.stderr.contains(&format!("with fencing token {fence}")), "{spared:?}");
     assert_eq!(lab.inspect("k")["holders"][0]["fence"], later["fence"]);
@@ -353,7 +355,7 @@ fn a_reader_that_goes_away_is_no_error() {
     assert!(done.stdout.ends_with("\n0\n") && done.stderr.is_empty(), "{done:?}");
 
     // If nobody can read the grant, the program releases the lock.
-    let mut command = lab.leasehold(&["acquire", "k"]);
+    let mut command = lab.leasehold(&["acquire", "k", "--ttl=30s"]);
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
     let done = Process::of(command.stdout(writer)).finish();

@@ -79,13 +79,13 @@ fn a_share_that_cannot_be_is_bad_usage() {
 fn a_script_holds_a_share() {
     let lab = Lab::new();
     let acquire = |flags: &[&str]| {
-        let done = lab.run(&[&["acquire", "k", "--try"], flags].concat());
+        let done = lab.run(&[&["acquire", "k", "--ttl=30s", "--try"], flags].concat());
         assert_eq!(done.code, Some(0), "{done:?}");
         let grant = done.json();
         grant["token"].as_str().unwrap().to_owned()
     };
     let tokens = [acquire(&["--slots", "3"]), acquire(&["--slots", "3", "--units", "2"])];
-    assert_eq!(lab.run(&["acquire", "k", "--try", "--slots", "3"]).code, Some(75));
+    assert_eq!(lab.run(&["acquire", "k", "--ttl=30s", "--try", "--slots", "3"]).code, Some(75));
     for token in &tokens {
         for verb in ["check", "renew", "release"] {
             let done = lab.run(&[verb, "k", "--token", token]);

@@ -241,6 +241,6 @@ fn outlast_the_short_lease() {
 }
 
 fn assert_rival_is_refused(lab: &Lab, key: &str) {
-    let rival = lab.run(&["acquire", key, "--try"]);
+    let rival = lab.run(&["acquire", key, "--ttl=30s", "--try"]);
     assert_eq!(rival.code, Some(75), "{key}: {rival:?}");
 }

@@ -1,9 +1,9 @@
-//! Locates and parses the configuration file.
+//! Locates and parses the user's and the machine's configuration files.
 
 use std::path::{Path, PathBuf};
 
 use leasehold::internal::input::{self, shown};
-use leasehold_system::folders;
+use leasehold_system::{BACKEND, Backend, folders};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use toml::Spanned;
@@ -15,6 +15,9 @@ use crate::{exit_code, typos};
 const FORMAT: u32 = 1;
 /// The environment variable that sets the configuration file's path.
 pub const CONFIG_VARIABLE: &str = "LEASEHOLD_CONFIG";
+
+/// Applies to all users, including cron jobs and commands under `sudo`.
+const MACHINE_FILE: &str = "/etc/leasehold/config.toml";
 
 const BACKSLASH: &str = "A backslash in double quotes starts an escape sequence. Put Windows \
                          paths in single quotes, as in store = 'sqlite:C:\\data\\locks.db'";
@@ -85,6 +88,21 @@ impl SettingsFile {
         Ok(file)
     }
 
+    /// Parses the machine's file, if there is one. Windows has none, because any user could create
+    /// it in `%ProgramData%`. `has_store` is true if another source sets the store.
+    pub(crate) fn of_machine(has_store: bool) -> Result<Self, SettingError> {
+        if BACKEND == Backend::Windows {
+            return Ok(Self::default());
+        }
+        let path = PathBuf::from(MACHINE_FILE);
+        match input::read_file(&path) {
+            Ok(text) => Self::parse(path, text),
+            // A file with a password is often private to root, and other users have their own.
+            Err(error) if has_store || is_missing(&path, &error) => Ok(Self::default()),
+            Err(error) => Err(may_set_the_store(&unreadable(&path, &error))),
+        }
+    }
+
     fn by_default(has_store: bool, environment: Environment<'_>) -> Result<Self, SettingError> {
         let bases = bases(environment);
         let Some(base) = bases.first() else { return Ok(Self::default()) };
@@ -108,11 +126,8 @@ impl SettingsFile {
             return Ok(Self { doubt, ..Self::default() });
         }
         let said = unreadable(&path, &error);
-        // The unreadable file may set a store. Locks in the default store would then not exclude
-        // the processes that can read the file.
         if !has_store {
-            let message = format!("{said}. The file may set the store, so fix it or pass --store");
-            return Err(SettingError::new(exit_code::CONFIG, message));
+            return Err(may_set_the_store(&said));
         }
         tracing::warn!("{said}. Continuing without it");
         Ok(Self::default())
@@ -220,6 +235,13 @@ fn named(path: &Path, origin: &Origin) -> Result<PathBuf, SettingError> {
 
 fn unreadable(path: &Path, error: &std::io::Error) -> String {
     format!("cannot read the configuration file {}: {error}", shown(path))
+}
+
+/// Rejects an unreadable file if nothing else sets the store. Locks in another store would not
+/// exclude the processes that can read the file.
+fn may_set_the_store(said: &str) -> SettingError {
+    let message = format!("{said}. The file may set the store, so fix it or pass --store");
+    SettingError::new(exit_code::CONFIG, message)
 }
 
 /// Whether the file does not exist. A dangling symlink is treated as an unreadable file instead.

@@ -1,5 +1,5 @@
-//! Resolves settings. A flag overrides an environment variable, which overrides the configuration
-//! file.
+//! Resolves settings. A flag overrides an environment variable, which overrides the user's
+//! configuration file, which overrides the machine's.
 
 use std::fmt::{self, Display};
 use std::path::{Path, PathBuf};
@@ -9,6 +9,7 @@ use leasehold::internal::input::{self, quoted};
 use toml::Spanned;
 
 use crate::config_file::{Contents, SettingsFile};
+use crate::implicit_store::{self, StoreUse};
 use crate::origin::{Environment, Origin, SettingError, Sourced, process_environment};
 use crate::store_choice::{self, STORE_VARIABLE};
 use crate::{credentials, exit_code, typos};
@@ -16,7 +17,8 @@ use crate::{credentials, exit_code, typos};
 /// The settings from the environment and the configuration file, and the store that they select.
 pub struct Configuration<'a> {
     environment: Environment<'a>,
-    file: SettingsFile,
+    /// The user's file, and then the machine's.
+    files: [SettingsFile; 2],
     store: Sourced<String>,
     credentials_command: Option<Sourced<String>>,
 }
@@ -38,11 +40,13 @@ impl<'a> Configuration<'a> {
     ) -> Result<Self, SettingError> {
         let has_store = store.is_some() || environment(STORE_VARIABLE).is_some();
         let file = SettingsFile::find(config, has_store, environment)?;
+        let machine = SettingsFile::of_machine(has_store || file.contents.store.is_some())?;
         let default = Sourced { value: "sqlite:".to_owned(), origin: Origin::Default };
-        let this = Self { environment, file, store: default, credentials_command: None };
+        let this =
+            Self { environment, files: [file, machine], store: default, credentials_command: None };
         let url = |url: &str| {
-            let empty = "the value is empty. Set a store URL, or remove the setting to use the \
-                         per-user SQLite file";
+            let empty = "the value is empty. Set a store URL, such as redis://HOST, or sqlite: for \
+                         the per-user file";
             if input::trimmed(url).is_empty() { Err(empty) } else { Ok(url.to_owned()) }
         };
         let (flag, given) = store.unzip();
@@ -50,14 +54,15 @@ impl<'a> Configuration<'a> {
         let named = this.pick(flag, given, STORE_VARIABLE, |file| &file.store, url)?;
         let Some(store) = named else { return this.with_credentials() };
         let store = store_choice::trimmed(store)?;
-        let in_file = this.file.contents.store.as_ref().map(|store| store.get_ref().as_str());
-        let store = store_choice::without_guessing(store, in_file, environment)?;
+        let in_files = this.files.iter().filter_map(|file| file.contents.store.as_ref());
+        let in_files = in_files.map(|store| store.get_ref().as_str());
+        let store = store_choice::without_guessing(store, in_files, environment)?;
         store_choice::check_path(&store)?;
         Self { store, ..this }.with_credentials()
     }
 
     fn with_credentials(self) -> Result<Self, SettingError> {
-        let command = credentials::command_for(&self.store.value, &self.file, self.environment)?;
+        let command = credentials::command_for(&self.store.value, &self.files, self.environment)?;
         Ok(Self { credentials_command: command, ..self })
     }
 
@@ -79,22 +84,36 @@ impl<'a> Configuration<'a> {
         &self.store
     }
 
+    /// Whether no setting names the store, which is then the per-user SQLite file.
+    #[must_use]
+    pub fn is_implicit(&self) -> bool {
+        implicit_store::is_implicit(&self.store, self.environment)
+    }
+
+    /// Rejects the implicit store if it cannot serve `purpose`.
+    pub fn check_named(&self, purpose: StoreUse) -> Result<(), SettingError> {
+        if !self.is_implicit() {
+            return Ok(());
+        }
+        implicit_store::check(purpose, self.files[0].doubt.as_deref(), self.environment)
+    }
+
     /// Returns warnings about settings that were probably intended but did not take effect. Always
     /// show them: they are the only sign that the process may be locking in the wrong store.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         let has_store = self.store.origin != Origin::Default;
-        let canonical =
-            |(name, value)| (leasehold_system::folders::canonical_variable(name), value);
-        let variables: Vec<_> = std::env::vars_os().map(canonical).collect();
-        let missing = self.file.doubt.iter().filter(|_| !has_store).map(|doubt| {
+        let missing = self.files[0].doubt.iter().filter(|_| !has_store).map(|doubt| {
             format!(
                 "{doubt}, so locks are kept in the per-user SQLite file. Choose a store with \
                  {STORE_VARIABLE} or with store = \"URL\" in the configuration file (\"sqlite:\" \
                  selects the per-user file)"
             )
         });
-        missing.chain(typos::of_variables(&variables, has_store)).collect()
+        let typos = typos::of_variables(has_store).into_iter().map(|typo| {
+            format!("ignoring the unknown variable {}. Did you mean {}?", typo.name, typo.meant)
+        });
+        missing.chain(typos).collect()
     }
 
     /// Resolves a path setting. A relative path in the configuration file is relative to that
@@ -114,7 +133,7 @@ impl<'a> Configuration<'a> {
         Ok(path)
     }
 
-    /// Resolves a setting from its flag, its environment variable or the file, in that order.
+    /// Resolves a setting from its flag, its environment variable or the files, in that order.
     pub fn pick<T, E: Display>(
         &self,
         flag: &'static str,
@@ -134,8 +153,10 @@ impl<'a> Configuration<'a> {
                 )
             })?;
             (text, Origin::Variable(variable))
-        } else if let Some(entry) = pick(&self.file.contents) {
-            (entry.get_ref().clone(), self.file.origin(entry.span().start))
+        } else if let Some((file, entry)) =
+            self.files.iter().find_map(|file| Some((file, pick(&file.contents).as_ref()?)))
+        {
+            (entry.get_ref().clone(), file.origin(entry.span().start))
         } else {
             return Ok(None);
         };
@@ -150,7 +171,7 @@ impl<'a> Configuration<'a> {
     }
 }
 
-/// The store that `leasehold run` uses when no flags are passed.
+/// The store that the environment or a configuration file names.
 pub struct DefaultStore {
     /// The store URL, which may contain a password.
     pub url: String,
@@ -173,9 +194,11 @@ impl fmt::Debug for DefaultStore {
     }
 }
 
-/// Selects the store as `leasehold run` does, and rejects the same misconfigurations.
+/// Selects the store as the CLI does, and rejects the same misconfigurations. A setting must name
+/// it, because applications usually run on several hosts.
 pub fn default_store() -> Result<DefaultStore, SettingError> {
     let configuration = Configuration::load(None, None, &process_environment)?;
+    configuration.check_named(StoreUse::CLIENT)?;
     store_choice::check_default(&configuration.store, &process_environment)?;
     Ok(DefaultStore {
         warnings: configuration.warnings(),

@@ -18,7 +18,7 @@ pub const OUTER_CREDENTIALS_VARIABLE: &str = "LEASEHOLD_OUTER_CREDENTIALS";
 /// ignored if that source also sets a different store.
 pub(crate) fn command_for(
     store: &str,
-    file: &SettingsFile,
+    files: &[SettingsFile],
     environment: Environment<'_>,
 ) -> Result<Option<Sourced<String>>, SettingError> {
     let variable = |name| environment(name).map(|value| value.to_string_lossy().into_owned());
@@ -30,10 +30,11 @@ pub(crate) fn command_for(
     if let Some(value) = own.or(outer) {
         return Ok(Some(Sourced { value, origin: Origin::Variable(CREDENTIALS_VARIABLE) }));
     }
-    let named = file.contents.store.as_ref().map(toml::Spanned::get_ref);
-    let Some(entry) = file.contents.credentials_command.as_ref().filter(|_| is_meant(named)) else {
-        return Ok(None);
-    };
+    let found = files.iter().find_map(|file| {
+        let named = file.contents.store.as_ref().map(toml::Spanned::get_ref);
+        Some((file, file.contents.credentials_command.as_ref().filter(|_| is_meant(named))?))
+    });
+    let Some((file, entry)) = found else { return Ok(None) };
     let origin = file.origin(entry.span().start);
     let is_foreign = Facts::at(&file.path).is_ok_and(|facts| facts.users.are_everybody())
         || owner_under_sudo(&file.path).is_some();

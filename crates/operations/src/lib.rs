@@ -17,6 +17,7 @@ mod credentials;
 mod events;
 pub mod exit_code;
 mod fences;
+mod implicit_store;
 mod jobs;
 pub mod json;
 mod locks;
@@ -30,12 +31,15 @@ mod schema;
 mod store_choice;
 mod typos;
 pub mod version;
+#[cfg(feature = "cron")]
+mod zones;
 
 pub use config_file::{CONFIG_VARIABLE, Contents};
 pub use configuration::{Configuration, DefaultStore, default_store};
 pub use credentials::{CREDENTIALS_VARIABLE, OUTER_CREDENTIALS_VARIABLE};
 pub use events::{Event, Watch, event_of};
 pub use fences::fence_sql;
+pub use implicit_store::{IMPLICIT_VARIABLE, StoreUse};
 pub use jobs::{JobAnswer, JobRequest};
 pub use locks::{Ended, Granted, LockRequest, OnDeadlock, Within, objects, release};
 pub use operator::{BreakRequest, ForeignHolder, HistoryRequest, Inspection, record_of};

@@ -39,11 +39,11 @@ pub(crate) fn trimmed(store: Sourced<String>) -> Result<Sourced<String>, Setting
     Ok(Sourced { value: meant.to_owned(), origin })
 }
 
-/// Rejects an inherited URL whose password was removed, unless the configuration file has the full
+/// Rejects an inherited URL whose password was removed, unless a configuration file has the full
 /// URL for the same store.
-pub(crate) fn without_guessing(
+pub(crate) fn without_guessing<'a>(
     store: Sourced<String>,
-    in_file: Option<&str>,
+    mut in_files: impl Iterator<Item = &'a str>,
     environment: Environment<'_>,
 ) -> Result<Sourced<String>, SettingError> {
     let redacted = store.origin == Origin::Variable(STORE_VARIABLE)
@@ -52,7 +52,7 @@ pub(crate) fn without_guessing(
         return Ok(store);
     }
     let same =
-        in_file.filter(|url| connect(url).is_ok_and(|known| known.to_string() == store.value));
+        in_files.find(|url| connect(url).is_ok_and(|known| known.to_string() == store.value));
     if let Some(url) = same {
         return Ok(Sourced { value: input::trimmed(url).to_owned(), origin: store.origin });
     }
@@ -107,7 +107,7 @@ pub fn check_shared(store: &Sourced<String>) -> Result<(), SettingError> {
     }
     let message = format!(
         "memory: (from {origin}) only exists inside this process, so its locks would not block \
-         any other process. Omit the store to use a local file, or specify a server"
+         any other process. Use sqlite: for a local file, or specify a server"
     );
     Err(SettingError::new(origin.exit_code(), message))
 }

@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 
 use leasehold::internal::input::{self, nearest, shown};
+use leasehold_system::folders::canonical_variable;
 
 /// The settings in the configuration file. Each has an environment variable with the same name in
 /// uppercase, after [`PREFIX`].
@@ -23,7 +24,7 @@ pub(crate) const SETTINGS: [&str; 13] = [
 const PREFIX: &str = "leasehold";
 
 /// The other environment variables that the CLI reads or sets.
-const OTHERS: [&str; 12] = [
+const OTHERS: [&str; 14] = [
     "config",
     "access_token",
     "token",
@@ -33,6 +34,8 @@ const OTHERS: [&str; 12] = [
     "deadline",
     "holder",
     "store_redacted",
+    "store_implicit",
+    "one_machine",
     "torture_store",
     "old_store",
     "outer_credentials",
@@ -42,6 +45,10 @@ const OTHERS: [&str; 12] = [
 /// Words that other tools use for their store setting.
 const FOR_THE_STORE: &str = "url uri dsn db database backend storage server host addr address \
                              endpoint connection system redis postgres etcd zookeeper sqlite";
+
+/// Variables that can hardly mean anything but the store, without [`PREFIX`].
+const STORE_SYNONYMS: &str = "url uri dsn db db_url database database_url backend storage server \
+                              host addr address endpoint redis redis_url postgres postgres_url";
 
 /// Suggests the setting that an unknown name in the file was meant to be.
 pub(crate) fn setting_meant(name: &str) -> Option<&'static str> {
@@ -63,13 +70,23 @@ fn after_the_prefix(name: &str) -> Option<&str> {
     Some(rest.trim_start_matches(['_', '-', '.']))
 }
 
-/// Returns warnings about variables that look like misspelled settings. Names that are merely
-/// unknown are ignored, because users and Kubernetes define their own `LEASEHOLD_*` variables.
-/// Values are never shown, since they may contain passwords.
-pub(crate) fn of_variables(variables: &[(OsString, OsString)], has_store: bool) -> Vec<String> {
+/// An unknown variable that looks like a setting.
+pub(crate) struct Typo {
+    /// The variable's name. Its value is never shown, since it may contain a password.
+    pub(crate) name: String,
+    pub(crate) meant: String,
+    /// Whether it was clearly meant to select the store, and is not merely the user's own variable.
+    pub(crate) selects_store: bool,
+}
+
+/// Finds the variables that look like misspelled settings. Names that are merely unknown are
+/// ignored, because users and Kubernetes define their own `LEASEHOLD_*` variables.
+pub(crate) fn of_variables(has_store: bool) -> Vec<Typo> {
+    let canonical = |(name, value)| (canonical_variable(name), value);
+    let variables: Vec<(OsString, OsString)> = std::env::vars_os().map(canonical).collect();
     let variable = |setting: &str| format!("{PREFIX}_{setting}").to_uppercase();
     let is_set = |name: &str| variables.iter().any(|(set, _)| set == name);
-    let warning = |(name, value): &(OsString, OsString)| {
+    let typo = |(name, value): &(OsString, OsString)| {
         let small = name.to_str()?.to_lowercase();
         let rest = after_the_prefix(input::trimmed(&small))?;
         if SETTINGS.iter().chain(&OTHERS).any(|known| *name == *variable(known)) {
@@ -77,16 +94,17 @@ pub(crate) fn of_variables(variables: &[(OsString, OsString)], has_store: bool) 
         }
         let is_a_store =
             || value.to_str().is_some_and(|url| leasehold::stores::connect(url).is_ok());
-        let meant = match nearest(rest, SETTINGS.into_iter().chain(["config"])) {
-            None if rest == "cfg" => "config",
-            None if is_for_the_store(rest) || is_a_store() => "store",
-            meant => meant?,
+        let (meant, is_clear) = match nearest(rest, SETTINGS.into_iter().chain(["config"])) {
+            None if rest == "cfg" => ("config", true),
+            None if STORE_SYNONYMS.split(' ').any(|synonym| synonym == rest) => ("store", true),
+            None if is_for_the_store(rest) || is_a_store() => ("store", false),
+            meant => (meant?, true),
         };
-        let is_needless = has_store && ["store", "config"].contains(&meant);
+        let is_for_store = ["store", "config"].contains(&meant);
         let meant = variable(meant);
-        (!is_needless && !is_set(&meant)).then(|| {
-            format!("ignoring the unknown variable {}. Did you mean {meant}?", shown(name))
-        })
+        let is_needless = (has_store && is_for_store) || is_set(&meant);
+        let selects_store = is_for_store && is_clear;
+        (!is_needless).then(|| Typo { name: shown(name), meant, selects_store })
     };
-    variables.iter().filter_map(warning).collect()
+    variables.iter().filter_map(typo).collect()
 }

@@ -152,10 +152,12 @@ class EngineTest(InFolder):
         self.assertEqual((done.returncode, done.stdout), (0, "True\n"), done.stderr)
 
     def test_lines_of_the_library_go_to_logging(self):
+        (self.folder / "open.db").touch()
+        (self.folder / "open.db").chmod(0o666)
         with self.assertLogs("leasehold", "WARNING") as logged:
-            Client(f"sqlite:{self.folder}/new/locks.db").acquire("k").release()
+            Client(f"sqlite:{self.folder}/open.db").acquire("k").release()
             until(lambda: logged.output)
-        self.assertIn("created a new directory", logged.output[0])
+        self.assertIn("every user on this machine", logged.output[0])
 
     def test_the_default_store_is_that_of_the_program(self):
         config = self.folder / "named.toml"
@@ -163,7 +165,7 @@ class EngineTest(InFolder):
         home = {"HOME": str(self.folder), "PATH": os.environ["PATH"]}
         command = [os.environ["LEASEHOLD"], "run", "--wait", "0s", "k", "--", "true"]
         for named in (
-            {},
+            {"LEASEHOLD_STORE": "sqlite:"},
             {"LEASEHOLD_STORE": self.addresses[0]},
             {"LEASEHOLD_CONFIG": str(config)},
         ):
@@ -172,22 +174,17 @@ class EngineTest(InFolder):
                     self.assertNotEqual(subprocess.run(command, capture_output=True).returncode, 0)
                 subprocess.run(command, check=True, capture_output=True)
 
-    def test_the_default_store_has_the_refusals_and_warnings_of_the_program(self):
+    def test_the_default_store_has_the_errors_of_the_cli(self):
         config = self.folder / "config.toml"
         home = {"HOME": str(self.folder), "LEASEHOLD_CONFIG": str(config)}
-        command = [os.environ["LEASEHOLD"], "ls"]
+        command = [os.environ["LEASEHOLD"], "jobs"]
         for text in ('Store = "sqlite:/a"', '[default]\nstore = "sqlite:/a"', "format = 99", ""):
             config.write_text(text)
             said = subprocess.run(command, env=home, capture_output=True, text=True).stderr
             with mock.patch.dict(os.environ, home, clear=True):
-                if text:
-                    with self.assertRaises(Invalid) as refused:
-                        Client.default()
-                    self.assertIn(str(refused.exception), said)
-                else:
-                    with self.assertLogs("leasehold") as logged:
-                        Client.default()
-                    self.assertIn(logged.records[0].getMessage(), said)
+                with self.assertRaises(Invalid) as refused:
+                    Client.default()
+                self.assertIn(str(refused.exception).removeprefix("a client without a URL"), said)
 
     def test_each_kind_of_store_is_there_and_a_demand_counts(self):
         one = "127.0.0.1:1"

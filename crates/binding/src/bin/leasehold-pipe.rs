@@ -8,7 +8,8 @@ use leasehold_binding::Problem;
 use leasehold_binding::pipe::ConfiguredStore;
 use leasehold_binding::stdio::serve_parent;
 use leasehold_operations::{
-    Configuration, SettingError, check_default, check_shared, exit_code, process_environment,
+    Configuration, SettingError, StoreUse, check_default, check_shared, exit_code,
+    process_environment,
 };
 use leasehold_system::process::check_room_for_runtime;
 use leasehold_system::signal;
@@ -48,6 +49,7 @@ fn serve() -> io::Result<u8> {
 
 fn configured_store() -> Result<ConfiguredStore, SettingError> {
     let configuration = Configuration::load(None, None, &process_environment)?;
+    configuration.check_named(StoreUse::CLIENT)?;
     for warning in configuration.warnings() {
         tracing::warn!("{warning}");
     }

@@ -9,8 +9,8 @@ use crate::exit;
 /// Replaces the help of [`LockArgs`] flags that behave differently because `acquire` exits while
 /// the lock is still held.
 const TTL: &str = "How long the lock lasts after it is acquired or renewed. Each step of your \
-                   script must finish within this time. At most 24h [env: LEASEHOLD_TTL] \
-                   [default: 30s]";
+                   script must finish within this time. Required, and at most 24h [env: \
+                   LEASEHOLD_TTL]";
 const NOTE: &str = "A note shown next to the holder's name [env: LEASEHOLD_NOTE] [default: the \
                     calling process]";
 
@@ -24,7 +24,7 @@ const NOTE: &str = "A note shown next to the holder's name [env: LEASEHOLD_NOTE]
 /// With --shell, prints shell variables instead, from which later subcommands read the token.
 /// Always include `|| exit`, or the script continues without the lock if leasehold cannot run:
 ///
-/// grant=$(leasehold acquire KEY --shell) || exit; eval "$grant"
+/// grant=$(leasehold acquire KEY --ttl 10m --shell) || exit; eval "$grant"
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::some_help(&[exit::OF_A_WAIT, &[exit::SUPERSEDED]].concat()))]
 #[command(mut_arg("ttl", |ttl| ttl.help(TTL)), mut_arg("note", |note| note.help(NOTE)))]

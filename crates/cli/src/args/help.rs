@@ -80,7 +80,7 @@ pub(super) fn with_overview(program: Command) -> Command {
 }
 
 const OPTIONS: &str = concat!(
-    "  --store <URL>  Where locks are stored [default: a per-user SQLite file]\n",
+    "  --store <URL>  Where locks are stored [env: LEASEHOLD_STORE]\n",
     "  -V, --version  Print the version",
 );
 
@@ -149,7 +149,9 @@ LEASEHOLD_ACCESS_TOKEN, the credentials command or ?credentials_file=PATH. The
 address also accepts ?ca=FILE and ?cert=FILE&key=FILE.
 
 The file is leasehold/config.toml in $XDG_CONFIG_HOME or ~/.config (%APPDATA% on
-Windows). Set LEASEHOLD_CONFIG to use a different file. The format is TOML:
+Windows). Set LEASEHOLD_CONFIG to use a different file. Except on Windows,
+settings that it lacks are read from /etc/leasehold/config.toml, which also
+applies under cron and sudo. The format is TOML:
   store = "redis://locks.example:6379"
 
 Unknown settings and files larger than 4 MiB are rejected. The optional line
@@ -157,8 +159,11 @@ Unknown settings and files larger than 4 MiB are rejected. The optional line
 
 const CHOICE_OF_A_STORE: &str = "\
 The store is where locks are kept. Set its URL with --store or LEASEHOLD_STORE.
-By default, locks live in a per-user SQLite file. To coordinate several machines,
-use a server.
+`sqlite:` is a per-user file. To coordinate several machines, use a server.
+
+If no store is set, only plain locks use that file, and not in GitHub Actions,
+GitLab CI or Kubernetes, or under sudo. With LEASEHOLD_ONE_MACHINE=1, everything
+uses it unless a store is set.
 
 Options follow a question mark, as in redis://HOST?prefix=lock: (every store
 supports prefix). Each store's page in the manual lists its options.";

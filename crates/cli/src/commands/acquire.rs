@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use leasehold_operations::Origin;
 use leasehold_system::signal::Signal;
 use serde::Serialize;
 
@@ -57,6 +58,12 @@ async fn grant(args: &AcquireArgs, common: &Common, output: Output) -> exit::Res
     settings.reject_gateway_settings(true)?;
     let backend =
         Backend::open(&settings, |client| client.detached(true).demand(settings.demanded()))?;
+    if settings.ttl.origin == Origin::Default {
+        let message = "`acquire` needs --ttl, because nothing renews the lock while your script \
+                       runs. Pass a time that covers its longest step, such as --ttl 10m, or use \
+                       `leasehold run KEY -- CMD`, which renews the lock";
+        return Err(Failure::new(exit::USAGE, message));
+    }
     let note = if settings.note.is_empty() { default_note() } else { settings.note.clone() };
     let request = waiting::lock_request(&args.sharing, Some(&args.choice), &note);
     let keys = args.key.iter().chain(&args.choice.any);
@@ -142,7 +149,7 @@ async fn hand_over(
         store: backend.to_string(),
     };
     let printed = if args.shell {
-        output.print(&shell_exports(&granted, args.key.is_none()))
+        Output::print_raw(&shell_exports(&granted, args.key.is_none()))
     } else {
         output.json(&granted)
     };

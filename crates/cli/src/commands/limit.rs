@@ -105,6 +105,7 @@ pub(crate) async fn limit(args: &LimitArgs, common: &Common, output: Output) -> 
             &settings.store.value,
             &shown,
             settings.credentials_command.as_ref(),
+            settings.is_implicit,
         );
         added.push(("LEASEHOLD_KEY", args.key.as_str().to_owned()));
         return Err(cannot_start(program, &replace_this_process(program, arguments, &added)));

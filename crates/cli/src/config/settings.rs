@@ -42,6 +42,8 @@ impl Flags {
 #[derive(Debug)]
 pub(crate) struct Settings {
     pub(crate) store: Sourced<String>,
+    /// Whether no setting names the store.
+    pub(crate) is_implicit: bool,
     pub(crate) credentials_command: Option<Sourced<String>>,
     /// Runs the credentials command for all clients in this process.
     provider: Option<CredentialsProvider>,
@@ -183,6 +185,7 @@ impl Settings {
             common.store.clone().map(|url| ("--store", url))
         };
         let from = Configuration::load(common.config.as_deref(), store, environment)?;
+        from.check_named(common.purpose)?;
 
         let ttl = from
             .pick("--ttl", flags.ttl, "LEASEHOLD_TTL", |file| &file.ttl, duration::parse)?
@@ -220,6 +223,7 @@ impl Settings {
         let command = command.or_else(|| from.credentials_command().cloned());
         Ok(Self {
             store: from.store().clone(),
+            is_implicit: from.is_implicit(),
             provider: command.as_ref().map(|command| CredentialsProvider::shell(&command.value)),
             credentials_command: command,
             ttl,
@@ -316,9 +320,9 @@ impl Settings {
 }
 
 fn parse_on_off(text: &str) -> Result<bool, &'static str> {
-    match text.trim() {
-        "on" | "true" | "1" => Ok(true),
-        "off" | "false" | "0" => Ok(false),
+    match text.trim().to_ascii_lowercase().as_str() {
+        "on" | "true" | "yes" | "1" => Ok(true),
+        "off" | "false" | "no" | "0" => Ok(false),
         _ => Err("expected \"on\" or \"off\""),
     }
 }

@@ -176,7 +176,7 @@ fn a_store_without_its_password_is_not_guessed() {
 
 #[test]
 fn the_command_is_told_when_a_password_was_taken_out() {
-    let redacted = |url| store_url::command_environment(url, "shown", None)[1].1.clone();
+    let redacted = |url| store_url::command_environment(url, "shown", None, false)[1].1.clone();
     assert_eq!(redacted("redis://:secret@h/0"), "shown");
     assert_eq!(redacted("redis+unix:///run/r.sock?password=x"), "shown");
     assert_eq!(redacted("redis://h:6379/0"), "");

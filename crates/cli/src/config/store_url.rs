@@ -5,9 +5,11 @@
 
 use leasehold::stores::has_password;
 use leasehold_operations::{
-    CREDENTIALS_VARIABLE, OUTER_CREDENTIALS_VARIABLE, Origin, REDACTED_VARIABLE, STORE_VARIABLE,
-    Sourced, process_environment,
+    CREDENTIALS_VARIABLE, IMPLICIT_VARIABLE, OUTER_CREDENTIALS_VARIABLE, Origin, REDACTED_VARIABLE,
+    STORE_VARIABLE, Sourced, process_environment,
 };
+
+use super::passwords::HIDDEN_STORE_VARIABLE;
 
 /// Returns the variables that describe the store to the command. `url` is the configured URL, and
 /// `shown` is the store's own display name.
@@ -15,6 +17,7 @@ pub(crate) fn command_environment(
     url: &str,
     shown: &str,
     credentials: Option<&Sourced<String>>,
+    is_implicit: bool,
 ) -> Vec<(&'static str, String)> {
     let redacted = has_password(url);
     // Pass a URL without a password unchanged, because its options affect what is locked and how
@@ -24,14 +27,17 @@ pub(crate) fn command_environment(
     let redacted_url = if redacted { shown } else { "" };
     let mut variables =
         vec![(STORE_VARIABLE, store.to_owned()), (REDACTED_VARIABLE, redacted_url.to_owned())];
+    if is_implicit || process_environment(IMPLICIT_VARIABLE).is_some() {
+        variables.push((IMPLICIT_VARIABLE, if is_implicit { store } else { "" }.to_owned()));
+    }
     // Pair the credentials command with its URL, so that a nested leasehold never sends the
     // password to another store. A command from a configuration file may be secret, so it is not
     // passed on.
     if let Some(command) = credentials.filter(|it| !matches!(it.origin, Origin::File(..))) {
         variables.push((OUTER_CREDENTIALS_VARIABLE, format!("{store} {}", command.value)));
     }
-    variables.extend(
-        process_environment(CREDENTIALS_VARIABLE).map(|_| (CREDENTIALS_VARIABLE, String::new())),
-    );
+    for secret in [CREDENTIALS_VARIABLE, HIDDEN_STORE_VARIABLE] {
+        variables.extend(process_environment(secret).map(|_| (secret, String::new())));
+    }
     variables
 }

@@ -294,6 +294,7 @@ impl Execution<'_> {
             &self.settings.store.value,
             &shown,
             self.settings.credentials_command.as_ref(),
+            self.settings.is_implicit,
         );
         let holds = self.hold.all();
         environment.push((ClientBuilder::OUTER_HOLDER, self.backend.owner().to_owned()));

@@ -94,7 +94,7 @@ fn what_needs_the_store_fails_before_any_request() {
     let url = format!("http://{}", listener.local_addr().unwrap());
     let unsupported: [&[&str]; 14] = [
         &["run", "k", "--demand=line", "--", "true"],
-        &["acquire", "k", "--no-history"],
+        &["acquire", "k", "--ttl=30s", "--no-history"],
         &["once", "k", "--version=1", "--note=n", "--", "true"],
         &["elect", "k", "--listen=127.0.0.1:0"],
         &["limit", "k", "--rate=1/s", "--peek"],

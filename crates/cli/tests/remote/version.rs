@@ -17,7 +17,7 @@ const COMMANDS: [&str; 12] = [
     "run a --and b --wait 60s -- echo ran",
     "run --any a,b -- echo ran",
     "elect k --as here -- echo ran",
-    "acquire k",
+    "acquire k --ttl 30s",
     "once job --version 1 --wait 60s -- echo ran",
     "idempotent id -- echo ran",
     "limit rate --rate 1/s --when-unavailable open -- echo ran",

@@ -311,7 +311,9 @@ fn a_job_that_exits_with_0_after_ctrl_c_is_not_done() {
 #[test]
 fn a_process_that_the_command_leaves_ends_under_the_lock() {
     let lab = Lab::new();
-    let End(_, _, messages) = lab.run("run k --grace 1s -- CMD leave daemon", 0);
+    // The process stays in the command's session, which only Windows treats as a daemon.
+    let code = if cfg!(windows) { 0 } else { 70 };
+    let End(_, _, messages) = lab.run("run k --grace 1s -- CMD leave daemon", code);
     assert!(messages.contains("which the command left running"), "{messages}");
     assert!(!lab.lives("daemon"));
 }
@@ -334,7 +336,7 @@ fn an_operator_sees_and_changes_locks_and_jobs() {
     lab.run("once job --version 1 -- CMD exit 1", 0);
     let holder = lab.start("elect office --note here -- CMD polite it");
     lab.await_file("it.ready");
-    lab.run("acquire key", 0);
+    lab.run("acquire key --ttl 30s", 0);
     lab.run("run key --try -- CMD exit 0", 75);
     for (line, shows) in [
         ("ls", "office"),

@@ -502,7 +502,7 @@ public final class Leasehold implements AutoCloseable {
         private Builder() {
         }
 
-        /** Sets the store's URL. The default is the store that {@code leasehold run} uses. */
+        /** Sets the store's URL. The default is the store that {@code LEASEHOLD_STORE} or a config file names. */
         public Builder store(String url) {
             settings = settings.with("store", url);
             return this;
