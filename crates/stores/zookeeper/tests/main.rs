@@ -14,6 +14,7 @@ mod resource;
 mod returned;
 mod security;
 mod server;
+mod sessions;
 
 use std::time::Duration;
 

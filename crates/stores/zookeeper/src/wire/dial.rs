@@ -1,6 +1,7 @@
 //! Connects to one ZooKeeper server, and performs the handshake that opens or resumes a session.
 
 use std::io;
+use std::time::Duration;
 
 use leasehold_core::Moment;
 use leasehold_store::clock;
@@ -17,6 +18,11 @@ use crate::config::Config;
 const MAX_HANDSHAKE_SIZE: u32 = 1024;
 
 const MAX_COMMAND_RESPONSE_SIZE: u64 = 64 * 1024;
+
+/// Limits how long the search for an error's cause delays an attempt on the next server.
+const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
+
+const CLOSED: &str = "the server closed the new connection";
 
 #[derive(Debug, Clone)]
 pub(super) struct Hello {
@@ -51,7 +57,7 @@ async fn handshake(
     // On a busy machine, the server may close the connection before `connect` returns. An
     // interrupted TLS handshake has a different likely cause, which its failure names.
     let mut stream = dialled.map_err(|failure| match config.tls {
-        None => with_connection_limit_hint(failure.into()),
+        None => mark_if_closed(failure.into()),
         Some(_) => failure.into(),
     })?;
     let mut frames =
@@ -60,8 +66,8 @@ async fn handshake(
         frames.extend(message::auth_frame(secret.as_bytes()));
     }
     let sent = clock::now();
-    stream.write_all(&frames).await.map_err(cut).map_err(with_connection_limit_hint)?;
-    let length = stream.read_u32().await.map_err(cut).map_err(with_connection_limit_hint)?;
+    stream.write_all(&frames).await.map_err(cut).map_err(mark_if_closed)?;
+    let length = stream.read_u32().await.map_err(cut).map_err(mark_if_closed)?;
     if length > MAX_HANDSHAKE_SIZE {
         return Err(Failure::foreign());
     }
@@ -90,8 +96,35 @@ fn cut(error: io::Error) -> Failure {
     dial::unreachable(error).into()
 }
 
-/// A server silently closes a new connection if the address has too many.
-fn with_connection_limit_hint(failure: Failure) -> Failure {
+/// Adds the cause if the server closed a new connection, which it does silently both without a
+/// quorum and if the address has too many. `last` is the previous attempt's failure, whose cause is
+/// reused so that retries open no extra connections.
+pub(super) async fn explain(
+    config: &Config,
+    member: &Member,
+    failure: Failure,
+    last: Option<&Failure>,
+) -> Failure {
+    if failure.detail != CLOSED {
+        return failure;
+    }
+    if let Some(last) = last.filter(|last| last.detail.starts_with(CLOSED)) {
+        return Failure { detail: last.detail.clone(), ..failure };
+    }
+    let status = tokio::time::timeout(STATUS_TIMEOUT, four_letter_command(config, member, "srvr"));
+    let cause = match status.await {
+        Ok(Ok(status)) if status.contains("not currently serving") => {
+            ", because it is not part of a quorum. Check that a majority of the ensemble is running"
+        }
+        Ok(_) => ". Check whether this address has reached the server's maxClientCnxns limit",
+        Err(_) => {
+            ". Check that a majority of the ensemble is running, and its maxClientCnxns limit"
+        }
+    };
+    Failure { detail: format!("{CLOSED}{cause}"), ..failure }
+}
+
+fn mark_if_closed(failure: Failure) -> Failure {
     use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
     let error = failure.source.as_deref().and_then(|source| source.downcast_ref::<io::Error>());
     let closed = matches!(
@@ -101,7 +134,5 @@ fn with_connection_limit_hint(failure: Failure) -> Failure {
     if !closed || failure.kind != ErrorKind::Unavailable {
         return failure;
     }
-    let detail = "the server closed the new connection. Check whether this address has reached \
-                  the server's maxClientCnxns limit";
-    Failure { detail: detail.to_owned(), ..failure }
+    Failure { detail: CLOSED.to_owned(), ..failure }
 }

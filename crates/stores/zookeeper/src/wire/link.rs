@@ -60,7 +60,8 @@ pub(in super::super) enum LinkEvent {
     Changed(String),
     /// The node is being watched and has this data.
     Seen(String, Vec<u8>),
-    /// The server rejected the watch, so the node's deletion will not be reported.
+    /// The server rejected the watch, or a data change consumed a detached session's watch. The
+    /// node's deletion will not be reported.
     Unwatched(String),
     /// The connection broke, and all watches are lost.
     Disconnected,
@@ -127,6 +128,9 @@ pub(in super::super) async fn open(
         dialer.member_timeout = link_options.member_timeout.max(MIN_OPEN_TIMEOUT);
         dialer.race().await?
     };
+    if dialer.hello.resumed.is_some() && is_shortened(&connected, link_options.timeout) {
+        return Err(Failure::ended());
+    }
     dialer.member_timeout = link_options.member_timeout;
     let timeout = Duration::from_millis(u64::from(connected.timeout_ms.unsigned_abs()));
     let credentials = connected.session.clone();
@@ -141,6 +145,7 @@ pub(in super::super) async fn open(
         unsent: VecDeque::new(),
         listener,
         link_options: LinkOptions { timeout, ..link_options },
+        promised: timeout.min(link_options.timeout),
         last_response_at: clock::now(),
         next_xid: 1,
         backoff: random::backoff(BACKOFF),
@@ -231,6 +236,8 @@ struct LinkTask {
     unsent: VecDeque<Outgoing>,
     listener: LinkListener,
     link_options: LinkOptions,
+    /// The session timeout on which the leases rely.
+    promised: Duration,
     last_response_at: Moment,
     next_xid: i32,
     backoff: Backoff,
@@ -327,6 +334,11 @@ impl LinkTask {
             at += 4 + frame.len();
             match message::read(frame).map_err(|_| Failure::foreign())? {
                 Frame::Deleted(path) => (self.listener)(LinkEvent::Deleted(path.to_owned())),
+                // Watching again would extend the session, even if its owner has died. A live
+                // waiter checks its position instead.
+                Frame::Changed(path) if self.link_options.detached => {
+                    (self.listener)(LinkEvent::Unwatched(path.to_owned()));
+                }
                 Frame::Changed(path) => {
                     (self.listener)(LinkEvent::Changed(path.to_owned()));
                     let request = Request::Data { path: path.to_owned(), watch: true };
@@ -398,7 +410,9 @@ impl LinkTask {
                 self.unsent.push_back(request?);
             }
             match self.dialer.round().await {
-                Ok(connected) => return Some(connected),
+                Ok(connected) => {
+                    return Some(connected).filter(|it| !is_shortened(it, self.promised));
+                }
                 Err(Failure { sign: Sign::Ended, .. }) => return None,
                 Err(failure) => {
                     while let Ok(outgoing) = self.requests.try_recv() {
@@ -424,6 +438,24 @@ impl LinkTask {
         }
         (self.listener)(LinkEvent::Ended);
     }
+}
+
+/// Whether a resumed session has a shorter timeout than its leases rely on.
+///
+/// Every handshake negotiates the timeout again, within the limits of that server. A shortened
+/// session could expire before its holders' deadlines, so it is treated as ended. It is left to
+/// expire instead of being closed, which gives the holders time to stop.
+fn is_shortened(connected: &Connected, promised: Duration) -> bool {
+    let granted = connected.timeout_ms.unsigned_abs();
+    let is_shorter = u128::from(granted) < promised.as_millis();
+    if is_shorter {
+        tracing::warn!(
+            "a ZooKeeper server shortened the session from {promised:?} to {:?}, so its locks are \
+             lost. Shorten the TTL, or raise maxSessionTimeout on every server",
+            Duration::from_millis(granted.into())
+        );
+    }
+    is_shorter
 }
 
 /// A permission error also proves that the member received the request: ZooKeeper 3.8.4, 3.9.2 and

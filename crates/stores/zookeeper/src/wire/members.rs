@@ -11,7 +11,7 @@ use leasehold_store::reach::{Port, race};
 use leasehold_store::url::Member;
 use parking_lot::Mutex;
 
-use super::dial::{Connected, Hello, dial};
+use super::dial::{Connected, Hello, dial, explain};
 use super::failure::{Failure, FailureExt as _};
 use crate::config::Config;
 
@@ -113,12 +113,18 @@ impl MemberDialer {
     async fn dial(&self, at: usize) -> Result<Connected, Failure> {
         let MemberState { pace, failure } = &self.preferred.members[at];
         let last = failure.lock().clone();
-        if let Some(last) = last
+        if let Some(last) = &last
             && !pace.turn(self.member_timeout / 2).await
         {
-            return Err(last);
+            return Err(last.clone());
         }
-        let dialled = self.dial_now(at).await;
+        let dialled = match self.dial_now(at).await {
+            Err(cause) => {
+                let member = &self.config.members[at];
+                Err(Box::pin(explain(&self.config, member, cause, last.as_ref())).await)
+            }
+            connected => connected,
+        };
         // Trying a closed port is cheap, so skip the backoff to detect a restart immediately.
         let failed = dialled.as_ref().err().filter(|it| it.is_retryable() && !it.is_nobody_there());
         *failure.lock() = failed.cloned();
