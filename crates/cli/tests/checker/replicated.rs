@@ -99,6 +99,11 @@ impl ReplicatedPostgres {
         self.primary.kill();
         if fails_over {
             self.standby.psql("SELECT pg_promote()");
+            // The full quarantine would outlast the run.
+            self.standby.psql(
+                "CREATE OR REPLACE FUNCTION leasehold.failover_quarantine() RETURNS interval \
+                 LANGUAGE sql AS $$ SELECT interval '2 seconds' $$",
+            );
             let standby = standby_of(&self.standby);
             self.front.redirect(address(self.standby.port()));
             self.primary = std::mem::replace(&mut self.standby, standby);

@@ -177,15 +177,15 @@ impl ServerInfo {
             let says = "The server has no standby, so no promotion can lose data. While the \
                         server is down, no locks can be acquired. A standby that only reads \
                         archived files is not visible here, and promoting it loses the latest \
-                        records and long holds.";
+                        records and detached holds.";
             return Finding::note("replication", says);
         }
         if wanted.is_empty() {
             let says = format!(
                 "The server acknowledges writes before its standbys have them ({shown}), so \
-                 promoting a standby loses the latest records and the latest holds with a TTL \
-                 above a minute. Another client may then acquire one of those locks, and only the \
-                 fencing tokens distinguish the two holders."
+                 promoting a standby loses the latest records, freezes and detached holds. \
+                 Completed work may then run again, and another client may acquire a detached \
+                 lock with a TTL above 30s."
             );
             return Finding::warning("replication", says)
                 .change(set(&format!("synchronous_standby_names = 'ANY 1 (\"{name}\")'")));

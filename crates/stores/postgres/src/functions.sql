@@ -205,6 +205,9 @@ BEGIN
             held := mine.fence;
             IF held IS NULL AND how = 'try' THEN
                 DELETE FROM leasehold.claims WHERE session = the_session AND id = the_claim;
+                IF own.kept AND leasehold.is_freeze(the_note) THEN
+                    PERFORM leasehold.keep(the_session, the_claim);
+                END IF;
                 PERFORM leasehold.settle(the_key, NULL);
             END IF;
         ELSIF how = 'stay' THEN
@@ -247,6 +250,9 @@ BEGIN
             INSERT INTO leasehold.claims VALUES (
                 the_session, the_claim, the_key, place, the_units, the_limit, the_note, at,
                 NULL, NULL, own.kept);
+            IF own.kept AND leasehold.is_freeze(the_note) THEN
+                PERFORM leasehold.keep(the_session, the_claim);
+            END IF;
         END IF;
         IF held IS NOT NULL THEN
             outcome := 'held';
@@ -444,6 +450,7 @@ LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     held boolean;
     lasting boolean;
+    is_freeze boolean;
     -- Whether the quarantine is over. NULL if the session has expired.
     settled boolean;
     wanted boolean;
@@ -458,12 +465,12 @@ BEGIN
     -- `|| ''`, as in leasehold.must_wait.
     DELETE FROM leasehold.claims c
         WHERE c.session = the_session AND c.id = the_claim AND c.key || '' = the_key COLLATE "C"
-        RETURNING c.fence IS NOT NULL, c.kept,
+        RETURNING c.fence IS NOT NULL, c.kept, leasehold.is_freeze(c.note),
             (SELECT s.grants_from <= clock_timestamp() FROM leasehold.sessions s
                 WHERE s.id = the_session AND NOT s.dead AND s.expires > clock_timestamp()),
             EXISTS (SELECT FROM leasehold.claims o WHERE o.key = the_key COLLATE "C"
                 AND (o.session, o.id) <> (the_session, the_claim))
-        INTO held, lasting, settled, wanted;
+        INTO held, lasting, is_freeze, settled, wanted;
     IF NOT FOUND THEN
         PERFORM leasehold.note_end(the_claim);
         RETURN 'gone';
@@ -471,7 +478,7 @@ BEGIN
     IF NOT settled THEN
         PERFORM leasehold.note_end(the_claim);
     END IF;
-    IF lasting AND held THEN
+    IF lasting AND (held OR is_freeze) THEN
         -- Inlines leasehold.keep for a deleted claim.
         unused := leasehold.durable();
         DELETE FROM leasehold.kept_claims WHERE session = the_session AND id = the_claim

@@ -1,11 +1,12 @@
 //! Remembers the sessions and holds of one store handle (a `Postgres` value), so that it can
-//! restore them after a server crash.
+//! restore them after a server crash or a failover.
 //!
-//! Durable sessions are not tracked, because the server writes them to disk.
+//! Detached sessions are not tracked, because another process may have released their holds.
 //! `crates/core/tests/model/server.rs` models the rules.
 
 use std::collections::HashMap;
 use std::num::NonZeroU32;
+use std::time::Duration;
 
 use leasehold_core::{Claim, ClaimId, Fence, Moment, SessionId, Terms, Timing};
 use parking_lot::Mutex;
@@ -25,13 +26,15 @@ impl SessionUuid {
     }
 }
 
-/// The handle's non-durable sessions, which a server crash would lose.
+/// The handle's sessions, except detached ones.
 #[derive(Debug, Default)]
 pub(super) struct Holds(Mutex<HashMap<SessionUuid, KnownSession>>);
 
 #[derive(Debug)]
 struct KnownSession {
     terms: Terms,
+    /// Whether the server writes the session to disk, so that only a failover can lose it.
+    is_durable: bool,
     /// When the last acknowledged request to open or renew the session was sent.
     sent: Moment,
     held: HashMap<ClaimId, (Claim, Fence)>,
@@ -51,6 +54,7 @@ enum SessionStatus {
 pub(super) struct ForgottenSession {
     pub(super) session: SessionUuid,
     pub(super) terms: Terms,
+    pub(super) is_durable: bool,
     pub(super) held: Vec<(Claim, Fence)>,
 }
 
@@ -62,9 +66,15 @@ impl KnownSession {
 }
 
 impl Holds {
-    pub(super) fn opened(&self, session: SessionUuid, terms: Terms, sent: Moment) {
-        let opened =
-            KnownSession { terms, sent, held: HashMap::new(), state: SessionStatus::Known };
+    pub(super) fn opened(
+        &self,
+        session: SessionUuid,
+        terms: Terms,
+        is_durable: bool,
+        sent: Moment,
+    ) {
+        let (held, state) = (HashMap::new(), SessionStatus::Known);
+        let opened = KnownSession { terms, is_durable, sent, held, state };
         self.0.lock().insert(session, opened);
     }
 
@@ -107,7 +117,13 @@ impl Holds {
 
     /// Whether this handle opened the session and it is non-durable.
     pub(super) fn has(&self, session: SessionUuid) -> bool {
-        self.0.lock().contains_key(&session)
+        self.0.lock().get(&session).is_some_and(|known| !known.is_durable)
+    }
+
+    /// The session's TTL, if it has holds that this handle would restore.
+    pub(super) fn ttl_if_holding(&self, session: SessionUuid) -> Option<Duration> {
+        let sessions = self.0.lock();
+        sessions.get(&session).filter(|known| !known.held.is_empty()).map(|known| known.terms.ttl)
     }
 
     /// Whether the session has ended, even if the server still has it.
@@ -129,6 +145,7 @@ impl Holds {
             forgotten.push(ForgottenSession {
                 session: *session,
                 terms: known.terms.clone(),
+                is_durable: known.is_durable,
                 held,
             });
         }

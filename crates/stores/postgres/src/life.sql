@@ -5,6 +5,9 @@
 -- have been lost, during which nothing new is granted and sessions restore their holds
 -- (leasehold.reclaim). Leases over a minute would make the quarantine too long, so their sessions
 -- are durable (`kept`): they and their holds are also written to disk.
+--
+-- A promoted standby may lack durable holds too, and even the longest TTL. Its quarantine therefore
+-- has a minimum length, in which durable sessions also restore their holds.
 
 -- Names the hosted service if it requires all holds to be durable, or returns NULL. Aurora keeps
 -- UNLOGGED tables through a crash, so lost commits would go unnoticed. Neon empties them after
@@ -81,11 +84,37 @@ LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
     RETURN (SELECT greatest(b.stats_reset, pg_postmaster_start_time())
         FROM leasehold.state s, pg_stat_bgwriter b
-        WHERE s.server = leasehold.this_server() AND b.stats_reset > s.began
+        WHERE replace(s.server, ' promoted', '') = leasehold.this_server()
+            AND b.stats_reset > s.began
             AND pg_relation_size('leasehold.life_began') = 0);
 EXCEPTION WHEN OTHERS THEN
     RETURN NULL;
 END $$;
+
+-- Whether this server has replaced the one on which the latest life started, and may lack its last
+-- commits. A promoted standby has the same cluster and another timeline. A subscriber has a life of
+-- its own, which does not match the publisher's. Aurora and Neon share storage between servers.
+--
+-- A synchronous standby is not exempt, because it cannot tell that it was synchronous to the end.
+CREATE OR REPLACE FUNCTION leasehold.has_taken_over() RETURNS boolean
+LANGUAGE plpgsql VOLATILE AS $$
+DECLARE
+    here text := leasehold.this_server();
+BEGIN
+    RETURN leasehold.service() IS NULL AND EXISTS (SELECT FROM leasehold.state s
+        WHERE s.began IS NOT NULL AND (s.server IS NULL OR here IS NULL
+            OR split_part(s.server, ' ', 1) = split_part(here, ' ', 1)
+                AND split_part(s.server, ' ', 2) <> split_part(here, ' ', 2)
+            OR EXISTS (SELECT FROM leasehold.life_began b
+                WHERE b.began <> s.began OR b.subscribed AND NOT leasehold.is_subscriber())));
+END $$;
+
+-- The minimum quarantine after a failover. It covers a lease of the default length, and gives the
+-- holder of a longer one time to notice the failover (LIVENESS_INTERVAL in store.rs).
+CREATE OR REPLACE FUNCTION leasehold.failover_quarantine() RETURNS interval
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT interval '30 seconds'
+$$;
 
 -- Makes this commit wait for the disk and for synchronous standbys. The quarantine protects
 -- non-durable grants, but records need this because they outlive leases. Fails if no standby
@@ -199,8 +228,11 @@ DECLARE
     from_then timestamptz;
     micros bigint;
     counted bigint;
+    is_promoted boolean;
 BEGIN
-    IF leasehold.life_grants_from() <= (SELECT clock_timestamp() + longest FROM leasehold.state)
+    IF leasehold.life_grants_from() <= (SELECT clock_timestamp() + greatest(longest,
+        CASE WHEN server LIKE '% promoted' THEN leasehold.failover_quarantine() END)
+        FROM leasehold.state)
     THEN
         RETURN;
     END IF;
@@ -214,6 +246,13 @@ BEGIN
             FROM leasehold.fences ON CONFLICT (one) DO NOTHING;
         PERFORM leasehold.raise_fences();
         SELECT longest INTO pause FROM leasehold.state FOR UPDATE;
+    END IF;
+    -- A crash must not cut short the quarantine that follows a failover.
+    is_promoted := EXISTS (SELECT FROM leasehold.state WHERE server LIKE '% promoted'
+            AND began + leasehold.failover_quarantine() > clock_timestamp())
+        OR leasehold.life_grants_from() IS NULL AND leasehold.has_taken_over();
+    IF is_promoted THEN
+        pause := greatest(pause, leasehold.failover_quarantine());
     END IF;
     from_then := clock_timestamp() + pause;
     IF leasehold.life_grants_from() IS NOT NULL THEN
@@ -239,6 +278,14 @@ BEGIN
     UPDATE leasehold.state SET fence_base =
         greatest(fence_base + (extract(epoch FROM pause) * 1000000)::bigint, micros - counted);
     DELETE FROM leasehold.kept_sessions WHERE dead OR expires <= clock_timestamp();
+    IF is_promoted THEN
+        UPDATE leasehold.state SET server = concat(server, ' promoted');
+        -- The last renewals may be missing, and no process restores a detached hold. A freeze is
+        -- never renewed.
+        UPDATE leasehold.kept_sessions s SET expires = clock_timestamp() + ttl
+            WHERE NOT EXISTS (SELECT FROM leasehold.kept_claims c
+                WHERE c.session = s.id AND leasehold.is_freeze(c.note));
+    END IF;
     INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, kept)
         SELECT id, owner, channel, ttl, expires, from_then, true FROM leasehold.kept_sessions;
     INSERT INTO leasehold.claims SELECT * FROM leasehold.kept_claims;
@@ -278,7 +325,14 @@ BEGIN
     END IF;
 END $$;
 
--- Writes the copy of a durable hold, or deletes it if the claim no longer holds.
+-- Whether a claim's note marks it as a freeze (Party::FREEZE_NOTE). No process would queue a freeze
+-- again after a crash, so it is written to disk even while it waits.
+CREATE OR REPLACE FUNCTION leasehold.is_freeze(note text) RETURNS boolean
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT pg_catalog.starts_with(note, 'frozen: ')
+$$;
+
+-- Writes the copy of a durable hold or a queued freeze, or deletes it if the claim has ended.
 CREATE OR REPLACE FUNCTION leasehold.keep(the_session uuid, the_claim uuid) RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -289,7 +343,8 @@ BEGIN
     DELETE FROM leasehold.kept_claims WHERE session = the_session AND id = the_claim;
     INSERT INTO leasehold.kept_claims
         SELECT c.* FROM leasehold.claims c JOIN leasehold.kept_sessions s ON s.id = c.session
-        WHERE c.session = the_session AND c.id = the_claim AND c.fence IS NOT NULL;
+        WHERE c.session = the_session AND c.id = the_claim
+            AND (c.fence IS NOT NULL OR leasehold.is_freeze(c.note));
 END $$;
 
 -- Records that a session or claim ended during a quarantine, so that a late request cannot restore
@@ -467,6 +522,48 @@ BEGIN
         PERFORM leasehold.tell(s.channel, 'revoked ' || earlier.id || ' ' || s.id)
             FROM leasehold.sessions s WHERE s.id = earlier.session;
     END LOOP;
+END $$;
+
+-- leasehold.reclaim for a durable session. It only acts after a failover, because a crash loses
+-- nothing on disk, and a hold that is missing there has ended.
+--
+-- The client's holds replace the server's, which may include some that were released since.
+CREATE OR REPLACE FUNCTION leasehold.reclaim_durable(
+    the_session uuid, the_ttl bigint, the_owner text, the_channel text, the_claims uuid[],
+    the_keys text[], the_units bigint[], the_limits bigint[], the_notes text[], the_fences bigint[]
+) RETURNS void
+LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    PERFORM leasehold.ready();
+    PERFORM leasehold.lock_keys(the_keys || ARRAY(
+        SELECT key FROM leasehold.claims WHERE session = the_session AND fence IS NOT NULL));
+    IF NOT EXISTS (SELECT FROM leasehold.state s, leasehold.life l
+        WHERE s.server LIKE '% promoted' AND l.grants_from > clock_timestamp())
+    THEN
+        RETURN;
+    END IF;
+    -- Lock the session before its claims, as in leasehold.close.
+    PERFORM FROM leasehold.kept_sessions WHERE id = the_session FOR KEY SHARE;
+    DELETE FROM leasehold.claims WHERE session = the_session AND fence IS NOT NULL;
+    DELETE FROM leasehold.kept_claims WHERE session = the_session AND fence IS NOT NULL;
+    PERFORM leasehold.reclaim(the_session, the_ttl, the_owner, the_channel, the_claims, the_keys,
+        the_units, the_limits, the_notes, the_fences);
+    -- If leasehold.reclaim came too late to restore anything, the deletions must be rolled back.
+    IF EXISTS (SELECT FROM leasehold.life WHERE grants_from <= clock_timestamp()) THEN
+        RAISE EXCEPTION USING ERRCODE = '55000', MESSAGE = 'the quarantine has just ended';
+    END IF;
+    WITH restored AS (
+        UPDATE leasehold.sessions SET kept = true WHERE id = the_session AND NOT kept RETURNING *
+    )
+    INSERT INTO leasehold.kept_sessions SELECT * FROM restored;
+    WITH restored AS (
+        UPDATE leasehold.claims SET kept = true WHERE session = the_session AND fence IS NOT NULL
+        RETURNING *
+    )
+    INSERT INTO leasehold.kept_claims SELECT * FROM restored
+        WHERE EXISTS (SELECT FROM leasehold.kept_sessions WHERE id = the_session);
+    -- A new primary often has no standby yet, and the client could not connect if this failed.
+    PERFORM set_config('synchronous_commit', 'local', true);
 END $$;
 
 -- Renews a session with one UPDATE. If leasehold.condemn is marking it dead, the UPDATE waits and

@@ -28,6 +28,9 @@ use super::{GUARANTEES, PROPERTIES, Postgres};
 const RECHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Caps the polling interval at the back of a long queue when notifications are unavailable.
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(10);
+/// How often a holder with a long TTL checks that its server is still the primary. It must notice a
+/// failover and restore its holds within `leasehold.failover_quarantine` (`life.sql`).
+const LIVENESS_INTERVAL: Duration = Duration::from_secs(15);
 /// Limits `enter_all`, because other transactions block on all of its keys until it commits.
 const MAX_KEYS_PER_TRANSACTION: usize = 256;
 /// When a lease expires, each waiter checks this much later than the one ahead of it, up to
@@ -57,7 +60,7 @@ impl Postgres {
             return Ok(Renewed::Ended);
         };
         let (sent, _hurry) = (clock::now(), self.wire.pace.hurry());
-        let renewed = self.wire.renew(uuid, roll, reroute).await;
+        let renewed = self.send_renew(uuid, roll, reroute).await;
         let renewed = renewed.map_err(self.failed("renew the session"))?;
         if self.holds.is_over(uuid) {
             return Ok(Renewed::Ended);
@@ -67,6 +70,41 @@ impl Postgres {
             Renewed::Ended => self.holds.closed(uuid),
         }
         Ok(renewed)
+    }
+
+    async fn send_renew(
+        &self,
+        session: SessionUuid,
+        roll: &[Claim],
+        reroute: bool,
+    ) -> Result<Renewed, Failure> {
+        let renewed = self.wire.renew(session, roll, reroute).await?;
+        if self.must_restore(session).await? {
+            return self.wire.renew(session, roll, reroute).await;
+        }
+        Ok(renewed)
+    }
+
+    /// Whether a pooler has hidden a failover from a session with holds. If so, the next request
+    /// restores them first.
+    async fn must_restore(&self, session: SessionUuid) -> Result<bool, Failure> {
+        Ok(self.wire.polls()
+            && self.holds.ttl_if_holding(session).is_some()
+            && Box::pin(self.wire.retire_if_moved()).await?)
+    }
+
+    /// Resolves when the server fails a check. A dead machine closes no connections, and a holder
+    /// with a long TTL would otherwise only find out at its next renewal.
+    async fn until_server_fails(&self, session: &SessionId) {
+        loop {
+            tokio::time::sleep(LIVENESS_INTERVAL).await;
+            let ttl = SessionUuid::of(session).and_then(|uuid| self.holds.ttl_if_holding(uuid));
+            if ttl.is_some_and(|ttl| ttl > LIVENESS_INTERVAL * 4)
+                && self.wire.check_primary().await.is_err()
+            {
+                return;
+            }
+        }
     }
 
     async fn send_enter(
@@ -184,8 +222,8 @@ impl Store for Postgres {
             Ok((uuid, self.wire.open(uuid, terms).await?))
         });
         let (uuid, is_forgotten) = opening.await.map_err(self.failed("open a session"))?;
-        if is_forgotten {
-            self.holds.opened(uuid, terms.clone(), sent);
+        if !terms.detached {
+            self.holds.opened(uuid, terms.clone(), !is_forgotten, sent);
         }
         let session = uuid.session();
         self.mailbox.expect_session(&session);
@@ -243,7 +281,13 @@ impl Store for Postgres {
         // Register the claim first, because its grant notification may arrive before the response.
         self.mailbox.expect(claim.id);
         let entered = self.send_enter(uuid, claim, enter).await;
-        let entered = entered.map_err(self.failed_on(ENTER, &claim.key))?;
+        let mut entered = entered.map_err(self.failed_on(ENTER, &claim.key))?;
+        if matches!(entered, Entered::No(NoEntry::NoSession))
+            && self.must_restore(uuid).await.map_err(self.failed_on(ENTER, &claim.key))?
+        {
+            let again = Box::pin(self.send_enter(uuid, claim, enter)).await;
+            entered = again.map_err(self.failed_on(ENTER, &claim.key))?;
+        }
         match entered {
             Entered::Held(fence) => self.holds.held(uuid, claim, fence),
             Entered::No(NoEntry::NoSession) => self.holds.closed(uuid),
@@ -298,7 +342,10 @@ impl Store for Postgres {
             // a renewal detect the loss.
             let _ = tokio::time::timeout(RECHECK_INTERVAL, told).await;
         } else {
-            told.await;
+            tokio::select! {
+                () = told => {}
+                () = self.until_server_fails(session) => {}
+            }
         }
     }
 
@@ -459,7 +506,7 @@ mod tests {
         let (id, ttl) = (random::claim_id().unwrap(), Duration::from_secs(9));
         let terms = Terms { ttl, owner: Note::default(), detached: false };
         let uuid = SessionUuid(id);
-        store.holds.opened(uuid, terms, clock::now());
+        store.holds.opened(uuid, terms, false, clock::now());
         let (key, all) = (Key::new("k").unwrap(), NonZeroU32::MAX);
         let writer = Claim::counting(id, key, Note::default(), all, all).unwrap();
         let reader = writer.amended(Note::default(), NonZeroU32::MIN);

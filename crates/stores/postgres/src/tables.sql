@@ -33,7 +33,8 @@ END $$;
 
 -- One row. A fencing token is fence_base + nextval(fences). Both only increase, so one session can
 -- draw a token while another raises fence_base, without locking. `longest` is the longest TTL that
--- a crash may lose. `began` and `server` record when and where the latest life started.
+-- a crash may lose. `began` and `server` record when and where the latest life started. `server`
+-- ends with " promoted" if that life started with a failover.
 CREATE TABLE IF NOT EXISTS leasehold.state (
     one boolean PRIMARY KEY DEFAULT true CHECK (one),
     version integer NOT NULL,
@@ -126,7 +127,7 @@ BEGIN
 END $$;
 CREATE UNIQUE INDEX IF NOT EXISTS claims_line ON leasehold.claims (key, ticket);
 
--- Logged copies of the durable sessions and their holds, which must survive a crash.
+-- Logged copies of the durable sessions, their holds and queued freezes, which must survive a crash.
 CREATE TABLE IF NOT EXISTS leasehold.kept_sessions (
     LIKE leasehold.sessions, PRIMARY KEY (id)
 ) WITH (fillfactor = 50);

@@ -12,6 +12,7 @@ mod cures;
 mod demotion;
 mod doorbell;
 mod examine;
+mod failover;
 mod fences;
 mod frozen;
 mod full;

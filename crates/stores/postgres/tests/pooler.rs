@@ -256,7 +256,7 @@ async fn a_standby_behind_the_pooler_ends_no_wait() {
     }
     server.psql("SELECT pg_promote()");
     soon(async { while node.try_enter(&waiting, Enter::Wait).await.is_err() {} }).await;
-    node.acquire(&waiting).await;
+    node.wait(&waiting).await;
 }
 
 /// PgBouncer carried out a statement of another client if a request came in two parts while the

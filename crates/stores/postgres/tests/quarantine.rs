@@ -467,7 +467,10 @@ async fn promoting_an_asynchronous_standby_gives_no_lock_to_two() {
 /// The same without the quarantine. This shows that the test above would notice its absence.
 #[tokio::test(flavor = "multi_thread")]
 async fn without_a_quarantine_a_promotion_gives_the_lock_to_two() {
-    let shorten = |server: &Server| drop(server.psql("UPDATE leasehold.state SET longest = '0'"));
+    let shorten = |server: &Server| {
+        server.psql("UPDATE leasehold.state SET longest = '0'");
+        super::failover::set_failover_quarantine(server, "0");
+    };
     let (_standby, failover) = promotion(shorten).await;
     failover.assert_two_hold().await;
 }

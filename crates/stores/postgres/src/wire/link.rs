@@ -315,6 +315,17 @@ impl Wire {
         *self.life.lock() != link.life
     }
 
+    /// Retires the link if a pooler has moved it to a different server life, so that the next link
+    /// restores the holds. Returns whether it did.
+    pub(in super::super) async fn retire_if_moved(&self) -> Result<bool, Failure> {
+        let link = self.link().await?;
+        let has_moved = link.is_pooled() && read_life(&link.control).await?.0 != link.life;
+        if has_moved {
+            link.control.retire();
+        }
+        Ok(has_moved)
+    }
+
     /// Awaits a batch response. Fails if the request was executed but a link has since found a
     /// different server life, because that link restored the holds without its effect.
     pub(super) async fn in_one_life<T>(

@@ -2,8 +2,8 @@
 //! driver.
 //!
 //! The statements travel over a *link*: a store handle's connections to one server (`link.rs`). A
-//! *durable* session is written to disk. The others are lost in a server crash, and the handle
-//! restores them (`reclaim.rs`).
+//! *durable* session is written to disk. The others are lost in a server crash, and any session may
+//! be lost in a failover. The handle then restores them (`reclaim.rs`).
 
 mod connection;
 mod diagnostics;
@@ -162,6 +162,12 @@ impl Wire {
 
     pub(super) async fn reach(&self) -> Result<(), Failure> {
         self.link().await.map(drop)
+    }
+
+    /// Fails unless the server responds and still accepts writes.
+    pub(super) async fn check_primary(&self) -> Result<(), Failure> {
+        let link = self.link().await?;
+        self.send(&link.control, "SELECT leasehold.ready()::pg_catalog.text", &[]).await.map(drop)
     }
 
     /// Opens a session with its only claim, and closes it again unless the claim is granted or

@@ -1,4 +1,5 @@
-//! Restores the sessions that the server lost in a crash, before any other request is sent.
+//! Restores the sessions that the server lost in a crash or a failover, before any other request is
+//! sent.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -64,7 +65,7 @@ async fn reclaim(
     forgotten: &ForgottenSession,
     channel: &str,
 ) -> Result<(), Failure> {
-    let ForgottenSession { session, terms, held } = forgotten;
+    let ForgottenSession { session, terms, is_durable, held } = forgotten;
     let ttl = i64::try_from(terms.ttl.as_micros()).unwrap_or(i64::MAX);
     let owner = terms.owner.as_str();
     let each = held.iter().map(|(claim, _)| claim);
@@ -78,10 +79,13 @@ async fn reclaim(
     let session = Id(session.0);
     let params: [&dyn Param; 10] =
         [&session, &ttl, &owner, &channel, &ids, &keys, &units, &limits, &notes, &fences];
-    let sql = "SELECT leasehold.reclaim($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)::pg_catalog.text";
+    let function = if *is_durable { "reclaim_durable" } else { "reclaim" };
+    let sql = format!(
+        "SELECT leasehold.{function}($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)::pg_catalog.text"
+    );
     let give_up = clock::now() + conn.config.request_timeout;
     loop {
-        match conn.query(sql, &params).await {
+        match conn.query(&sql, &params).await {
             Err(failure) if failure.is_lock_conflict() && clock::now() < give_up => {}
             response => return response.map(drop),
         }
