@@ -75,6 +75,14 @@ impl Pending {
         let _ = self.request.reply.send(Err(failure));
     }
 
+    /// Reports a failure to the caller, and keeps retrying the request in the background.
+    pub(crate) fn fail_and_continue(&mut self, failure: Failure) {
+        let (reply, replied) = oneshot::channel();
+        let caller = std::mem::replace(&mut self.request.reply, reply);
+        self.background_receiver = Some(replied);
+        let _ = caller.send(Err(failure.outcome_unknown()));
+    }
+
     pub(crate) fn answers_once(&self) -> bool {
         self.operation().is_some_and(Operation::answers_once)
     }

@@ -331,11 +331,11 @@ impl<R: Register> Worker<R> {
         let retry_after = throttle::retry_after(&failure).filter(|_| priority != Priority::Normal);
         let Some(retry_after) = retry_after else { return Err(failure) };
         if priority == Priority::Holder {
-            return self.retry_throttled(retry_after).ok_or(failure);
+            return self.retry_throttled(&failure, retry_after).ok_or(failure);
         }
         self.context.state.lock().backoff.throttled(clock::now(), retry_after);
         // A caller that has had no response yet must learn the cause. Its retry is then delayed.
-        self.retry_throttled(retry_after)
+        self.retry_throttled(&failure, retry_after)
             .filter(|_| !self.enters())
             .map(|_| Attempt::Finished)
             .ok_or(failure)
@@ -425,7 +425,7 @@ impl<R: Register> Worker<R> {
     fn after_failure(&mut self, failure: Failure, is_unknown: bool) -> Result<Attempt, Failure> {
         if let Some(retry_after) = throttle::retry_after(&failure) {
             self.context.state.lock().throttling.note(clock::now());
-            let attempt = self.retry_throttled(retry_after).ok_or(failure)?;
+            let attempt = self.retry_throttled(&failure, retry_after).ok_or(failure)?;
             self.skips_read = !is_unknown && self.priority() == Priority::Holder;
             return Ok(attempt);
         }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use leasehold_core::register::Operation;
 use leasehold_store::clock;
+use leasehold_store::failure::Failure;
 
 use super::{Attempt, MAX_BACKOFF, Worker};
 use crate::hedge::SLOW_REQUEST;
@@ -36,12 +37,37 @@ impl<R: Register> Worker<R> {
     }
 
     /// Counts a throttled request. Returns `None` if it is time to report the failure.
-    pub(super) fn retry_throttled(&mut self, retry_after: Duration) -> Option<Attempt> {
+    pub(super) fn retry_throttled(
+        &mut self,
+        failure: &Failure,
+        retry_after: Duration,
+    ) -> Option<Attempt> {
         self.throttles += 1;
         let is_quick = self.priority() == Priority::Holder && retry_after.is_zero();
         let max_retries = if is_quick { HOLDER_RETRIES.0 } else { throttle::MAX_THROTTLE_RETRIES };
         let retries = self.throttles <= max_retries && retry_after <= throttle::MAX_RETRY_AFTER;
+        if retries {
+            self.report_to_holders(failure, retry_after);
+        }
         retries.then_some(Attempt::Throttled(retry_after))
+    }
+
+    /// Tells a holder that its renewal is being throttled if the next attempt would come too late.
+    /// A holder waits at least a sixth of its TTL, and would then blame an unresponsive server.
+    fn report_to_holders(&mut self, failure: &Failure, retry_after: Duration) {
+        let pause = if self.priority() == Priority::Holder {
+            HOLDER_RETRIES.1.max(retry_after)
+        } else {
+            throttle::pause(false, self.writer().write_interval, retry_after)
+        };
+        let (last, next) = (self.context.last(), clock::now() + pause);
+        for pending in self.batch.iter_mut().filter(|it| !it.is_in_background()) {
+            let request = &pending.request;
+            let hold = request.entry(&last.view).filter(|entry| entry.fence.is_some());
+            if request.is_renewal() && hold.is_some_and(|it| request.created + it.ttl / 8 <= next) {
+                pending.fail_and_continue(failure.clone());
+            }
+        }
     }
 
     pub(super) async fn pause_after_throttling(&self, retry_after: Duration) {

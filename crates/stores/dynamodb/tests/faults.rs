@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use leasehold::{Begin, Client, ErrorKind, Guard, Key, Schedule};
 use leasehold_register::{Register as _, ServerTime, Swapped, Value};
+use leasehold_scenes::node::{Node, claim, terms};
 use leasehold_scenes::stalls::soon;
 use leasehold_testbed::{Dynalite, Proxy};
 use serde_json::json;
@@ -236,4 +237,20 @@ async fn fencing_tokens_increase_after_an_item_is_deleted() {
     relay.server().call("DeleteItem", &input);
     let second = relay.client().mutex("k").unwrap().lock().await.unwrap();
     assert!(second.fence() > first.fence());
+}
+
+/// A holder with this TTL waits for about a second, and then reports that there was no response.
+/// The store must name the cause before that, long before it has used up its 30 retries.
+#[tokio::test]
+async fn a_holder_with_a_short_ttl_learns_of_throttling() {
+    let relay = Relay::start().await;
+    let store = std::sync::Arc::clone(relay.client().store());
+    let session = store.open(&terms(Duration::from_secs(6))).await.unwrap();
+    let (node, held) = (Node { store, session }, [claim("k")]);
+    node.acquire(&held[0]).await;
+    relay.script(|_| Some(throttling()));
+    relay.take_log();
+    let error = node.try_renew(&held).await.unwrap_err();
+    assert!(error.to_string().contains("being throttled"), "{error}");
+    assert!(relay.take_log().len() < 20);
 }
