@@ -38,6 +38,13 @@ pub trait Register: Examine + fmt::Display + Send + Sync + 'static {
         Ok(())
     }
 
+    /// Returns how much longer no new lock may be granted, because the service has failed over to a
+    /// copy that may lack the latest writes. The store calls this after every grant and inspection,
+    /// so it should rarely need a request.
+    async fn quarantine(&self) -> Result<Option<Duration>, Failure> {
+        Ok(None)
+    }
+
     /// Reads a key's value and the server's time. May be called before [`Register::prepare`].
     async fn read(&self, key: &Key) -> Result<Loaded<Self::Version>, Failure>;
 

@@ -10,7 +10,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::stream::{self, FuturesUnordered, StreamExt as _, TryStreamExt as _};
 use leasehold_core::register::{Condition, Operation, Response, View};
-use leasehold_core::{Key, Line, Moment, Party};
+use leasehold_core::{Ahead, Key, Line, Moment, Party};
+use leasehold_store::error::QuarantineLeft;
 use leasehold_store::failure::Failure;
 use leasehold_store::findings::Examination;
 use leasehold_store::store::{
@@ -34,6 +35,11 @@ const MAX_WATCHED_HOLDS: usize = 16;
 const WATCH_START_INTERVAL: Duration = Duration::from_secs(1);
 /// A claim outside the queue polls for room, but re-enters after this time at the latest.
 const OUTSIDE_REENTER_INTERVAL: Duration = Duration::from_secs(20);
+
+/// A waiter enters again this often during a quarantine, because its grant wakes nobody.
+const QUARANTINE_REENTER_INTERVAL: Duration = Duration::from_secs(2);
+
+const ENTER: &str = "request the lock on";
 
 /// A [`Store`] built on a [`Register`]. Clones share the same handle.
 pub struct RegisterStore<R: Register> {
@@ -105,8 +111,42 @@ impl<R: Register> RegisterStore<R> {
             "this store allows at most {most} holders per key, not {slots}. Use fewer slots, or a \
              different store"
         );
-        let error = Error::new(ErrorKind::Unsupported, "request the lock on", detail);
+        let error = Error::new(ErrorKind::Unsupported, ENTER, detail);
         Err(error.at(self).about(&claim.key))
+    }
+
+    /// Returns the place to report instead of a new grant during a quarantine, when a holder that
+    /// the service has lost may still be running. A waiter keeps the grant in the register, but
+    /// only learns of it afterwards.
+    async fn withhold(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        enter: Enter,
+    ) -> Result<Option<Place>> {
+        let failed = |it: Failure| it.outcome_unknown().during(ENTER, self, Some(&claim.key));
+        let Some(left) = self.register().quarantine().await.map_err(failed)? else {
+            return Ok(None);
+        };
+        let (is_held, is_local) = {
+            let sessions = self.sessions.lock();
+            (sessions.is_held(session, claim.id), sessions.is_local(session))
+        };
+        let ahead = Ahead::new(Some(0), Some(Party::forgotten(left)), false);
+        match enter {
+            _ if is_held => Ok(None),
+            // Another handle may have reported this grant before the failover.
+            Enter::Stay if !is_local => {
+                let detail = "the server failed over, and may have lost track of holders";
+                let error = Error::new(ErrorKind::Unavailable, ENTER, detail).at(self);
+                Err(error.about(&claim.key).because(QuarantineLeft(left)))
+            }
+            Enter::Try => self.leave(session, claim).await.map(|_| Some(Place::Refused(ahead))),
+            Enter::Wait | Enter::Stay => {
+                let recheck = left.min(QUARANTINE_REENTER_INTERVAL);
+                Ok(Some(Place::Waiting(Waiting { ahead, recheck })))
+            }
+        }
     }
 
     async fn renew_one(&self, session: &SessionId, claim: &Claim, is_hold: bool) -> Result<bool> {
@@ -239,11 +279,14 @@ impl<R: Register> Store for RegisterStore<R> {
             let terms = sessions.record_enter(session, claim);
             let operation = Operation::Enter(ticket(session, claim), enter, terms);
             let scope = ClaimScope::claim(sessions.is_local(session));
-            self.submit_scoped(scope, "request the lock on", &claim.key, operation)
+            self.submit_scoped(scope, ENTER, &claim.key, operation)
         };
         let place = match entering.await? {
             Response::Outside(ahead) => {
                 Ok(Place::Waiting(Waiting { ahead, recheck: OUTSIDE_REENTER_INTERVAL }))
+            }
+            Response::Place(held @ Place::Held(_)) => {
+                Ok(self.withhold(session, claim, enter).await?.unwrap_or(held))
             }
             Response::NoEntry(rejection) => Err(Error::no_entry(claim, rejection).at(self)),
             other => Ok(expect_response!(Place, other)),
@@ -258,8 +301,13 @@ impl<R: Register> Store for RegisterStore<R> {
 
     /// Never returns the grant itself, because only an acknowledged write proves a hold.
     async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
+        let failed = |failure: Failure| failure.during("wait for", self, Some(&claim.key));
         let waited = follow::until_turn(&self.service, &self.context(&claim.key), claim.id).await;
-        waited.map(|()| None).map_err(|failure| failure.during("wait for", self, Some(&claim.key)))
+        waited.map_err(failed)?;
+        if let Some(left) = self.register().quarantine().await.map_err(failed)? {
+            tokio::time::sleep(left.min(QUARANTINE_REENTER_INTERVAL)).await;
+        }
+        Ok(None)
     }
 
     async fn disturbed(&self, session: &SessionId) {
@@ -354,17 +402,21 @@ impl<R: Register> Store for RegisterStore<R> {
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
-        match self.submit("inspect", key, Operation::Inspect).await {
+        let mut line = match self.submit("inspect", key, Operation::Inspect).await {
             // An inspection writes to remove expired claims. If it cannot, fall back to a read.
             Err(error) if matches!(error.kind(), ErrorKind::Denied | ErrorKind::Full) => {
                 let read = self.service.read(key, &View::default()).await.map_err(|_| error)?;
                 let bounds = self.service.bounds();
                 let (holders, waiters) =
                     read.view.parties(&bounds).partition(|it| it.fence.is_some());
-                Ok(Line::new(holders, waiters))
+                Line::new(holders, waiters)
             }
-            other => Ok(expect_response!(Line, other?)),
-        }
+            other => expect_response!(Line, other?),
+        };
+        let quarantine = self.register().quarantine().await;
+        line.quarantine =
+            quarantine.map_err(|failure| failure.during("inspect", self, Some(key)))?;
+        Ok(line)
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {

@@ -43,8 +43,8 @@ impl Table {
         findings.push(Finding::note(
             "failover",
             "Unless replication is synchronous, a promoted replica may be missing the latest \
-             grants. Two clients may then hold the same lock for up to a TTL. Have the resource \
-             check the fencing token.",
+             records, freezes and grants. Completed work may then run again, and another client \
+             may acquire a detached lock with a TTL above 30s.",
         ));
         let mut found = Examination::default();
         found.add_server(server, findings);

@@ -3,6 +3,7 @@
 mod batch;
 mod config;
 mod examine;
+mod failover;
 mod settings;
 mod sql;
 mod store;

@@ -16,6 +16,7 @@ use parking_lot::Mutex;
 
 use crate::batch::{Batcher, Verb};
 use crate::config::{Config, DEFAULT_DATABASE, DEFAULT_TABLE};
+use crate::failover::{MarkedTable, Marker};
 use crate::settings::Settings;
 use crate::sql::{self, NOW, RowPart, hex, literal};
 use crate::wire::{Rejection, Response, Row, SqlFailure, Wire};
@@ -48,6 +49,7 @@ pub struct Table {
     writable: String,
     missing_properties: Mutex<Properties>,
     replicates_statements: AtomicBool,
+    marker: Marker,
     reads: Arc<Batcher>,
     insertions: Arc<Batcher>,
     updates: Arc<Batcher>,
@@ -87,6 +89,7 @@ impl Table {
             writable,
             missing_properties,
             replicates_statements,
+            marker: Marker::default(),
             reads,
             insertions,
             updates,
@@ -114,12 +117,18 @@ impl Table {
 
     /// Builds a write, passing it the condition that the server is writable.
     fn at_primary(&self, write: impl FnOnce(&str) -> String) -> String {
+        let (before, is_writable) = self.write_guard();
+        before + &write(is_writable)
+    }
+
+    /// The SQL that must precede a write, and the write's condition that the server is writable.
+    fn write_guard(&self) -> (String, &str) {
         if self.replicates_statements.load(Ordering::Relaxed) {
             // A replica would evaluate the condition as read-only and skip the write. Use a user
             // variable, whose value the binary log records.
-            format!("SET @leasehold_writable = {}; {}", self.writable, write("@leasehold_writable"))
+            (format!("SET @leasehold_writable = {}; ", self.writable), "@leasehold_writable")
         } else {
-            write(&self.writable)
+            (String::new(), &self.writable)
         }
     }
 
@@ -195,6 +204,12 @@ impl Register for Table {
         *self.missing_properties.lock() = settings.missing_properties();
         self.replicates_statements.store(settings.replicates_statements(), Ordering::Relaxed);
         Ok(())
+    }
+
+    async fn quarantine(&self) -> Result<Option<Duration>, Failure> {
+        let Self { wire, name, writable, .. } = self;
+        let table = || MarkedTable { wire, name, writable, guard: self.write_guard() };
+        self.marker.quarantine(wire, table).await.map_err(plain_failure)
     }
 
     async fn read(&self, key: &Key) -> Result<Loaded<String>, Failure> {

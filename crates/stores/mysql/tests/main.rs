@@ -4,6 +4,7 @@
 mod access;
 mod batches;
 mod contract;
+mod failover;
 mod faults;
 mod relatives;
 mod resource;

@@ -9,14 +9,14 @@ use leasehold_testbed::{Mysql, Proxy};
 use crate::{both, client, written};
 
 /// The file and the position of the end of the binary log.
-fn end_of_log(server: &Mysql) -> (String, String) {
+pub(crate) fn end_of_log(server: &Mysql) -> (String, String) {
     let status = server.sql("SHOW MASTER STATUS");
     let mut columns = status.split('\t').map(str::to_owned);
     (columns.next().unwrap(), columns.next().unwrap())
 }
 
 /// A primary and its replica. `read_only` does not bind their user.
-fn replicated(format: &str) -> [Mysql; 2] {
+pub(crate) fn replicated(format: &str) -> [Mysql; 2] {
     let [primary, replica] = [1, 2].map(|id| {
         let options = Mysql::mariadb().arg("--log-bin=log").arg(&format!("--server-id={id}"));
         let server = options.arg(&format!("--binlog-format={format}")).start();
@@ -53,8 +53,9 @@ async fn a_switchover_takes_open_connections_along() {
 
         assert!(bob.try_lock().await.unwrap().is_none(), "{format}: the replica lacks the hold");
         first.release().await.unwrap();
-        let _second = bob.try_lock().await.unwrap().expect("the release reached the new primary");
-        assert!(carol.try_lock().await.unwrap().is_none(), "{format}: two holders");
+        let error = bob.try_lock().await.expect_err("the release reached the new primary");
+        assert!(error.quarantine().is_some(), "{format}: {error}");
+        carol.try_lock().await.expect_err("the old primary must not grant the lock");
         assert_eq!(checksum(), before, "{format}: the old primary was written to");
     }
 }

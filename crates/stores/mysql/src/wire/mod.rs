@@ -6,6 +6,7 @@ mod connection;
 mod failure;
 mod tunnel;
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use leasehold_core::Moment;
@@ -49,6 +50,7 @@ pub(crate) struct Wire {
     /// Idle connections with their last use, most recent last.
     idle: Mutex<Vec<(Connection, Moment)>>,
     permits: Semaphore,
+    opened: AtomicU64,
     /// The TLS choice that worked for the last connection. A failure clears it, since the server
     /// may have changed.
     encryption: Mutex<Option<Encryption>>,
@@ -56,8 +58,13 @@ pub(crate) struct Wire {
 
 impl Wire {
     pub(crate) fn new(config: Config) -> Self {
-        let permits = Semaphore::new(MAX_CONNECTIONS);
-        Self { config, idle: Mutex::default(), permits, encryption: Mutex::default() }
+        let (permits, opened) = (Semaphore::new(MAX_CONNECTIONS), AtomicU64::new(0));
+        Self { config, idle: Mutex::default(), permits, opened, encryption: Mutex::default() }
+    }
+
+    /// The number of connections opened so far. Each may have reached a different server.
+    pub(crate) fn opened(&self) -> u64 {
+        self.opened.load(Ordering::Acquire)
     }
 
     pub(crate) async fn read(&self, sql: &str) -> Result<Vec<Row>, SqlFailure> {
@@ -135,6 +142,7 @@ impl Wire {
         let connect = |account| Box::pin(connect::connect(&self.config, account, first));
         let outcome = self.config.login.log_in(connect).await;
         *self.encryption.lock() = outcome.as_ref().ok().map(|(.., encryption)| *encryption);
+        self.opened.fetch_add(outcome.is_ok().into(), Ordering::AcqRel);
         outcome.map(|(connection, account, _)| (connection, account))
     }
 
