@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::table::NoEntry;
-use leasehold_core::{Claim, Key, StaleFence, text};
+use leasehold_core::{Claim, ClaimId, Key, StaleFence, text};
 
 /// A `Result` that defaults to this library's [`Error`].
 pub type Result<T, E = Error> = std::result::Result<T, E>;
@@ -258,6 +258,24 @@ impl fmt::Display for QuarantineLeft {
 }
 
 impl std::error::Error for QuarantineLeft {}
+
+/// The cause of a failed renewal that extended some of its claims. The caller retries the undecided
+/// ones until their leases expire.
+#[derive(Debug)]
+pub struct PartlyRenewed {
+    /// The claims that are no longer held.
+    pub lost: Vec<ClaimId>,
+    /// The claims whose outcome is unknown. All claims in neither list were extended.
+    pub undecided: Vec<ClaimId>,
+}
+
+impl fmt::Display for PartlyRenewed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "all but {} of the locks were renewed", self.lost.len() + self.undecided.len())
+    }
+}
+
+impl std::error::Error for PartlyRenewed {}
 
 impl From<StaleFence> for Error {
     fn from(stale: StaleFence) -> Self {

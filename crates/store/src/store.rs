@@ -96,7 +96,8 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
     /// `roll` lists all of the caller's holding and waiting claims, or as many as
     /// [`Guarantees::renew_batch`] allows. A claim that was released, expired or revoked is lost
     /// and is never revived. This call does not remove a claim that is missing from `roll`, but
-    /// that claim may expire.
+    /// that claim may expire. If only some claims could be decided, the error's source is a
+    /// [`PartlyRenewed`](crate::error::PartlyRenewed).
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed>;
 
     /// Extends the session and a claim that its owner knows to be holding. Returns `false` if it no

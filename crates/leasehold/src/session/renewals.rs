@@ -11,7 +11,7 @@ use futures::future::{BoxFuture, FutureExt, OptionFuture};
 use futures::stream::{FuturesUnordered, StreamExt};
 use leasehold_core::backoff::{Backoff, Random};
 use leasehold_core::{ClaimId, Lease, Moment, Renewed, SessionId};
-use leasehold_store::error::{Error, ErrorKind};
+use leasehold_store::error::{Error, ErrorKind, PartlyRenewed};
 use leasehold_store::random;
 use leasehold_store::store::LeaseScope;
 use tokio::sync::mpsc::UnboundedReceiver;
@@ -403,6 +403,7 @@ impl SessionTask {
                 Ok(Renewed::Ended) => self.end(&session, "lapsed"),
                 Err(error) => {
                     failed = true;
+                    acknowledged |= self.partly_extended(&outcome.batch, outcome.sent, &error);
                     // Waiting claims report store errors themselves.
                     if outcome.batch.iter().any(|entry| entry.is_held()) {
                         let note = if outcome.is_in_flight {
@@ -478,6 +479,16 @@ impl SessionTask {
             let same = |entry: &&Arc<Entry>| entry.is_entered() && entry.session == *session;
             state.entries.walk().filter(same).for_each(|entry| entry.extend(sent));
         }
+    }
+
+    /// Extends the claims that a failed renewal did decide, and returns whether it decided any.
+    fn partly_extended(&self, batch: &[Arc<Entry>], sent: Moment, error: &Error) -> bool {
+        let cause = std::error::Error::source(error).and_then(|cause| cause.downcast_ref());
+        let Some(PartlyRenewed { lost, undecided }) = cause else { return false };
+        let is_decided = |entry: &&Arc<Entry>| !undecided.contains(&entry.claim.id);
+        let decided: Vec<_> = batch.iter().filter(is_decided).cloned().collect();
+        self.extended(&decided, sent, lost);
+        true
     }
 
     fn extended(&self, batch: &[Arc<Entry>], sent: Moment, lost: &[ClaimId]) {

@@ -7,6 +7,7 @@ mod in_flight;
 mod inbox;
 mod quorum;
 mod renew;
+mod restart;
 mod store;
 mod view;
 mod votes;

@@ -8,7 +8,7 @@ use leasehold_core::quorum::{Beat, Verdict};
 use leasehold_core::{Claim, ClaimId, Moment};
 use leasehold_redis::session::SessionTerms;
 use leasehold_store::clock;
-use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::error::{Error, ErrorKind, PartlyRenewed, Result};
 use leasehold_store::random;
 
 use super::inbox::{Inbox, QuorumHold};
@@ -30,16 +30,14 @@ impl RenewingHold {
     }
 }
 
-/// Renews the claims in `roll` and returns the lost ones.
-///
-/// If some claims are still undecided at the timeout, they are also reported as lost, provided that
-/// another claim was renewed. Otherwise the whole call fails with an unknown outcome.
+/// Renews the claims in `roll`, and returns those that were lost or still undecided at the timeout.
+/// If claims are undecided and none was renewed, the whole call fails with an unknown outcome.
 pub(super) async fn renew(
     quorum: &Arc<Quorum>,
     terms: &SessionTerms,
     roll: &[Claim],
     operation: &'static str,
-) -> Result<Vec<ClaimId>> {
+) -> Result<PartlyRenewed> {
     // The session waits a sixth of the TTL for this call. The requests get an eighth, so that the
     // result arrives in time.
     let timeout = quorum.server_timeout(terms.ttl(), 8);
@@ -75,19 +73,13 @@ pub(super) async fn renew(
         }
         tokio::spawn(process_late_responses(Arc::clone(quorum), terms.clone(), kept, responses));
         if is_over {
-            // Other claims were renewed, so enough servers are responding, but *these* claims
-            // cannot prove a majority. An error would cost the other holds too, so report only
-            // these as lost. Their votes also stay until the holder releases them.
-            for RenewingHold { claim, .. } in std::mem::take(&mut undecided) {
-                quorum.inbox.mark_lost(claim.id);
-                lost.push(claim.id);
-            }
+            break;
         }
         if !undecided.is_empty() {
             tokio::time::sleep(pause).await;
         }
     }
-    Ok(lost)
+    Ok(PartlyRenewed { lost, undecided: undecided.iter().map(|it| it.claim.id).collect() })
 }
 
 /// Returns the state of each held claim, and the claims that are certainly not held. Queries the

@@ -15,7 +15,7 @@ use leasehold_redis::inbox::channel_name;
 use leasehold_redis::keys;
 use leasehold_redis::session::SessionTerms;
 use leasehold_store::clock;
-use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::error::{Error, ErrorKind, PartlyRenewed, Result};
 use leasehold_store::property::Property;
 use leasehold_store::random;
 use leasehold_store::store::{Guarantees, Store};
@@ -24,6 +24,8 @@ use super::attempt::{AttemptOutcome, ENTER, attempt};
 use super::view::View;
 use super::wire::ReleaseRequest;
 use super::{GUARANTEES, PROPERTIES, Redlock, renew};
+
+const RENEW: &str = "renew the session";
 
 const MAX_CONCURRENT_REQUESTS: usize = 64;
 
@@ -68,7 +70,7 @@ impl Redlock {
     async fn renew_if_held(&self, terms: &SessionTerms, claim: &Claim) -> Result<Option<Place>> {
         let Some(hold) = self.quorum.inbox.hold(claim.id) else { return Ok(None) };
         let roll = std::slice::from_ref(claim);
-        let lost = renew::renew(&self.quorum, terms, roll, ENTER).await?;
+        let lost = renew::renew(&self.quorum, terms, roll, ENTER).await?.lost;
         Ok(lost.is_empty().then(|| Place::Held(hold.renewal.fence())))
     }
 
@@ -77,7 +79,7 @@ impl Redlock {
     async fn stay(&self, terms: &SessionTerms, claim: &Claim) -> Result<Place> {
         let inbox = &self.quorum.inbox;
         let renewed = renew::renew(&self.quorum, terms, std::slice::from_ref(claim), ENTER).await;
-        let lost = renewed.map_err(|error| error.about(&claim.key))?;
+        let lost = renewed.map_err(|error| error.about(&claim.key))?.lost;
         if let Some(hold) = inbox.hold(claim.id).filter(|_| lost.is_empty()) {
             return Ok(Place::Held(hold.renewal.fence()));
         }
@@ -144,17 +146,24 @@ impl Store for Redlock {
         let Some(terms) = self.quorum.inbox.sessions.terms(session) else {
             return Ok(Renewed::Ended);
         };
-        let mut lost = HashSet::new();
+        let (mut lost, mut undecided) = (HashSet::new(), Vec::new());
         for chunk in roll.chunks(GUARANTEES.renew_batch) {
-            let chunk = renew::renew(&self.quorum, &terms, chunk, "renew the session").await;
-            lost.extend(chunk?);
+            let chunk = renew::renew(&self.quorum, &terms, chunk, RENEW).await?;
+            lost.extend(chunk.lost);
+            undecided.extend(chunk.undecided);
         }
         let lost = roll.iter().filter(|claim| lost.contains(&claim.id));
         let lost = lost.map(|claim| {
             self.quorum.inbox.forget(claim.id);
             claim.id
         });
-        Ok(Renewed::Extended { lost: lost.collect() })
+        let lost = lost.collect();
+        if undecided.is_empty() {
+            return Ok(Renewed::Extended { lost });
+        }
+        let detail = "too few of the servers that granted a lock are responding";
+        let error = Error::new(ErrorKind::Unavailable, RENEW, detail).at(self).outcome_unknown();
+        Err(error.because(PartlyRenewed { lost, undecided }))
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {

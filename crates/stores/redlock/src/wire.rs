@@ -22,6 +22,7 @@ use tokio::sync::mpsc::{Sender, channel};
 
 use super::config;
 use super::inbox::ServerInbox;
+use super::restart::RestartGuard;
 use super::view::{HolderReport, ServerReport};
 use super::votes::NoVoteFor;
 
@@ -59,6 +60,7 @@ pub(super) struct Server {
     pub(super) name: String,
     connection: Arc<Connection>,
     all_connections: Arc<[Arc<Connection>]>,
+    restart: RestartGuard,
     /// The queue of this server's release retry task. Closed if no such task is running.
     pub(super) missed: Mutex<Sender<MissedRelease>>,
 }
@@ -178,13 +180,13 @@ impl Server {
             let (connection, all_connections) =
                 (Arc::clone(connection), Arc::clone(&all_connections));
             let missed = Mutex::new(channel(1).0);
-            Arc::new(Self { name: config::name_of(config), connection, all_connections, missed })
+            let (name, restart) = (config::name_of(config), RestartGuard::default());
+            Arc::new(Self { name, connection, all_connections, restart, missed })
         };
         configs.iter().zip(all_connections.iter()).map(server).collect()
     }
 
-    /// Requests this server's vote. With the `quarantine` option, a server that may have lost votes
-    /// abstains.
+    /// Requests this server's vote. A server that may have lost votes abstains.
     ///
     /// The request may have to wait for a connection, or be sent twice after a restart. It is not
     /// sent if the claim `is_over` by then.
@@ -193,34 +195,48 @@ impl Server {
         tenure: &Tenure,
         is_over: impl Fn() -> bool,
     ) -> Result<ClaimVote, Failure> {
-        self.begin(tenure, move |live| {
-            if is_over() {
-                let detail = "the request was cancelled before it was sent to the server";
-                return Err(Failure::new(ErrorKind::Unavailable, detail));
+        let voting = self.send(async move |live| {
+            let may = || {
+                if is_over() {
+                    let detail = "the request was cancelled before it was sent to the server";
+                    return Err(Failure::new(ErrorKind::Unavailable, detail));
+                }
+                self.restart.known(&live).map_or(Ok(()), |left| Err(NoVoteFor(left).into_failure()))
+            };
+            // A connection's first request does not wait for the uptime, which saves a round trip.
+            // Its vote is released if the server turns out to be in quarantine.
+            match futures::join!(self.quarantine(&live), Self::begin(&live, tenure, may)) {
+                (Ok(None), vote) | (_, vote @ Err(_)) => vote,
+                (Ok(Some(left)), _) => {
+                    let request = tenure.release_request(false);
+                    let released = live.wire.run(&RELEASE, &request.names, &request.arguments);
+                    Box::pin(released).await.map_err(Failure::outcome_unknown)?;
+                    Err(NoVoteFor(left).into_failure())
+                }
+                (Err(failure), _) => Err(failure.outcome_unknown()),
             }
-            quarantine_of(live).map_or(Ok(()), |left| Err(NoVoteFor(left).into_failure()))
-        })
-        .await
+        });
+        voting.await
+    }
+
+    async fn quarantine(&self, live: &Arc<Live>) -> Result<Option<Duration>, Failure> {
+        self.restart.read(live, self.config().quarantine.is_some()).await
     }
 
     /// Restores a vote on a server that lost it, even during a quarantine. A majority must have
     /// just confirmed the hold.
     pub(super) async fn restore(&self, tenure: &Tenure) -> Result<ClaimVote, Failure> {
-        self.begin(tenure, |_| Ok(())).await
+        self.send(async |live| Self::begin(&live, tenure, || Ok(())).await).await
     }
 
     async fn begin(
-        &self,
-        tenure: &Tenure,
-        may: impl Fn(&Live) -> Result<(), Failure>,
+        live: &Live,
+        Tenure { names, arguments }: &Tenure,
+        may: impl Fn() -> Result<(), Failure>,
     ) -> Result<ClaimVote, Failure> {
-        let begun = self.send(async |live| {
-            let Tenure { names, arguments } = tenure;
-            // Check `may` before each attempt, because the server may process the claim's release
-            // between two of them.
-            live.wire.run_if(&ACQUIRE, names, arguments, || may(&live)).await
-        });
-        let response = begun.await?;
+        // Check `may` before each attempt, because the server may process the claim's release
+        // between two of them.
+        let response = live.wire.run_if(&ACQUIRE, names, arguments, may).await?;
         if let Value::BulkString(at) = &response {
             return keys::number(at).map(ClaimVote::Granted).ok_or_else(Failure::strange_answer);
         }
@@ -282,7 +298,7 @@ impl Server {
         // Unlike `run`, also try an unresponsive server, which may have granted the claim before it
         // stopped responding.
         let ended = self.connection.request(async |live| {
-            let quarantine = quarantine_of(&live);
+            let quarantine = self.restart.known(&live);
             let value = decode(live.wire.run(&RELEASE, names, arguments).await?)?;
             Ok(ServerReport { value, quarantine })
         });
@@ -298,7 +314,7 @@ impl Server {
         let keys: Vec<String> = each.iter().flat_map(names).collect();
         let asking = retry_read(|| {
             self.send(async |live| {
-                Ok((quarantine_of(&live), live.wire.run(&INSPECT, &keys, &[""; 0]).await?))
+                futures::try_join!(self.quarantine(&live), live.wire.run(&INSPECT, &keys, &[""; 0]))
             })
         });
         let (quarantine, response) = asking.await?;
@@ -376,11 +392,6 @@ impl Server {
         }
         self.connection.request(request).await
     }
-}
-
-/// The time left in a server's quarantine. Read it before a request, during which it may run out.
-fn quarantine_of(live: &Live) -> Option<Duration> {
-    live.wire.quarantine().map(|quarantine| quarantine.left())
 }
 
 fn names(key: &Key) -> [String; 2] {

@@ -15,7 +15,7 @@ use crate::{Node, RedlockNode as _, TTL, claim, quorum, soon, terms, votes};
 #[tokio::test]
 async fn user_password_and_database_are_those_of_all_servers() {
     let options = Redis::options().password("right").database(3);
-    let servers = options.start_quorum(3);
+    let servers = options.append_only().start_quorum(3);
     let node = Node::new(&servers.url()).await;
     let held = claim("job");
     node.holds_at_all(&held, &servers).await;

@@ -122,7 +122,7 @@ async fn a_renewal_of_a_hundred_holds_is_one_request_to_each_server() {
 
 #[tokio::test]
 async fn a_detached_claim_listens_only_if_it_waits() {
-    let servers = Redis::options().start_quorum(3);
+    let servers = quorum(3);
     let gateway = leasehold_scenes::node::quiet_client(&servers.url());
     let listeners = || {
         let listens = |redis: &&Redis| redis.cli(&["INFO", "commandstats"]).contains("_subscribe");

@@ -14,6 +14,7 @@ mod quarantine;
 mod relatives;
 mod renewals;
 mod reserves;
+mod restarts;
 mod wakes;
 
 use std::time::Duration;

@@ -336,7 +336,7 @@ async fn servers_that_became_replicas_have_no_vote() {
 /// A server refuses all requests while a script of somebody else runs.
 #[tokio::test]
 async fn a_wait_outlasts_servers_that_are_busy() {
-    let servers = Redis::options().config("lua-time-limit", "1").start_quorum(3);
+    let servers = Redis::options().config("lua-time-limit", "1").append_only().start_quorum(3);
     let node = Node::new(&format!("{}?timeout=1m", servers.url())).await;
     node.holds_at_all(&claim("warm"), &servers).await;
     let mut scripts = Vec::new();

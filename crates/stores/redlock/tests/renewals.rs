@@ -5,6 +5,7 @@ use std::time::Duration;
 use leasehold::stores::redlock::Vote;
 use leasehold::{Effect, ErrorKind};
 use leasehold_core::{Claim, Enter, Left, Renewed};
+use leasehold_store::error::PartlyRenewed;
 use leasehold_testbed::{Memory, Proxy, Redis};
 
 use crate::{Node, RedlockNode as _, claim, places, quorum, soon, until, votes};
@@ -98,11 +99,8 @@ async fn an_undecided_renewal_is_unknown_and_never_a_loss() {
     assert_eq!(renewed, Renewed::Extended { lost: vec![] });
 }
 
-/// Enough servers answer, but too few of the servers that granted the claim. So the claim cannot be
-/// proven any more. It must not cost other claims of the same roll their holds, so it is lost.
-///
-/// The store once released it before its holder heard of the loss. The next holder could then work
-/// beside the old one.
+/// Enough servers respond, but too few of those that granted the claim. The claim is undecided, and
+/// the other claims in the roll are renewed.
 #[tokio::test]
 async fn a_claim_without_proof_does_not_cost_other_claims_their_holds() {
     let servers = quorum(5);
@@ -115,9 +113,11 @@ async fn a_claim_without_proof_does_not_cost_other_claims_their_holds() {
     let new = claim("new");
     // Only now may the client notice that its connection to the restarted server has ended.
     while node.try_enter(&new, Enter::Try).await.is_err() {}
-    let renewed = node.try_renew(&[old.clone(), new.clone()]).await.unwrap();
-    assert_eq!(renewed, Renewed::Extended { lost: vec![old.id] });
-    assert_eq!(places(&servers[..3], &old), 2, "its holder may not know of the loss yet");
+    let error = node.try_renew(&[old.clone(), new.clone()]).await.unwrap_err();
+    let cause = std::error::Error::source(&error).and_then(|cause| cause.downcast_ref());
+    let PartlyRenewed { lost, undecided } = cause.expect("the new claim was renewed");
+    assert_eq!((&lost[..], &undecided[..]), (&[][..], &[old.id][..]));
+    assert_eq!(places(&servers[..3], &old), 2, "its holder is still running");
     // Two servers had it, and two are away. So the store cannot say whether it was still held.
     let error = soon(node.store.leave(&node.session, &old)).await.unwrap_err();
     let told: Vec<Vote> = votes(&error).into_iter().map(|(_, vote)| vote).take(3).collect();

@@ -1,0 +1,59 @@
+//! Servers that restart or stall under clients with default options.
+
+use leasehold::{Client, ErrorKind, Guard, clock};
+use leasehold_testbed::Memory;
+
+use super::*;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_server_without_persistence_abstains_after_a_restart() {
+    let servers = Redis::options().config("appendonly", "no").start_quorum(3);
+    let url = format!("{}?timeout=10s", servers.url());
+    let client = || Client::builder().url(&url).build().unwrap();
+    // The holder has a bare majority.
+    servers[2].kill();
+    let held = soon(client().mutex("k").unwrap().lock()).await.unwrap();
+    let restarted = clock::now();
+    servers[1].restart(Memory::Lost);
+    servers[2].start_again();
+
+    let bob = client();
+    let error = bob.mutex("k").unwrap().try_lock().await.expect_err("two servers abstain");
+    assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
+    assert!(votes(&error).iter().any(|(_, vote)| matches!(vote, Vote::Quarantined(_))));
+    let line = client().store().inspect(&key("k")).await;
+    assert!(!line.is_ok_and(|line| line.holders.is_empty() && line.quarantine.is_none()));
+    let next = soon(bob.mutex("k").unwrap().lock()).await.unwrap();
+    assert!(clock::now().since(restarted) >= Duration::from_secs(30));
+    assert!(held.check().is_err() && next.fence() > held.fence());
+}
+
+async fn until_renewed(guard: &Guard) {
+    let before = guard.deadline();
+    until("it is renewed or lost", || guard.deadline() > before || guard.check().is_err()).await;
+    guard.check().unwrap();
+}
+
+/// One hold depends on the stalled server, and the other does not.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hold_outlives_a_stalled_voter_until_its_deadline() {
+    let servers = quorum(3);
+    servers[2].cli(&["SET", "bare", "theirs"]);
+    let builder = Client::builder().url(&servers.url()).ttl(Duration::from_secs(30));
+    let client = builder.renew_every(Duration::from_secs(1)).build().unwrap();
+    let bare = soon(client.mutex("bare").unwrap().lock()).await.unwrap();
+    let full = soon(client.mutex("full").unwrap().lock()).await.unwrap();
+    until("all have it", || values(&servers, "full").iter().all(|it| !it.is_empty())).await;
+    servers[0].pause();
+    for _ in 0..3 {
+        until_renewed(&full).await;
+    }
+    bare.check().expect("its deadline is far away");
+    servers[0].resume();
+    until_renewed(&bare).await;
+
+    servers[0].pause();
+    soon(bare.lost()).await;
+    until_renewed(&full).await;
+    servers[0].resume();
+}
