@@ -4,6 +4,7 @@
 mod access;
 mod commands;
 mod contract;
+mod errors;
 mod failover;
 mod faults;
 

@@ -16,6 +16,14 @@ pub(crate) const COLLECTION: &str = "leasehold_locks";
 const PERMANENT_ERROR_CODES: [i32; 16] =
     [2, 9, 14, 59, 72, 73, 115, 121, 148, 166, 168, 238, 303, 17276, 40324, 40415];
 
+/// The codes for a network error, timeout, shutdown, change of primary or rate limit. A login that
+/// fails with one of them says nothing about the credentials.
+const TRANSIENT_ERROR_CODES: [i32; 15] =
+    [6, 7, 50, 89, 91, 189, 262, 462, 9001, 10107, 11600, 11601, 11602, 13436, 16500];
+
+/// The code with which Atlas's shared clusters report all of their own rejections.
+const ATLAS_ERROR: i32 = 8000;
+
 pub(super) fn code(error: &Error) -> Option<i32> {
     if let Kind::Command(server_error) = &*error.kind { Some(server_error.code) } else { None }
 }
@@ -48,11 +56,21 @@ pub(super) fn classify(
                     .because(cause.clone()),
             ),
         },
+        Kind::Authentication { message, .. } if is_interrupted_login(error) => {
+            unavailable("the server could not complete the login").because(message.clone())
+        }
         Kind::Authentication { message, .. } => login_rejected(message),
         Kind::Command(server_error) => match server_error.code {
             11 | 18 => login_rejected(&server_error.message),
+            ATLAS_ERROR if server_error.message.contains("bad auth") => {
+                login_rejected(&server_error.message)
+            }
+            ATLAS_ERROR if server_error.message.contains("quota") => {
+                Failure::new(ErrorKind::Full, "the cluster has reached its Atlas quota")
+                    .because(server_error.message.clone())
+            }
             // Omit the message, which echoes the command and with it the holds' secret tokens.
-            13 => Failure::new(ErrorKind::Denied, permission_advice(config)),
+            13 | ATLAS_ERROR => Failure::new(ErrorKind::Denied, permission_advice(config)),
             10107 | 13435 | 13436 => unavailable(
                 "the server is not a primary. Remove `directConnection`, or wait for the election",
             ),
@@ -95,6 +113,12 @@ pub(super) fn classify(
         Kind::ConnectionPoolCleared { .. } => after_sending(unavailable("the connection failed")),
         other => after_sending(unavailable("the request failed").because(other.to_string())),
     }
+}
+
+/// The driver wraps any server error during a login in an authentication error.
+fn is_interrupted_login(error: &Error) -> bool {
+    let cause = std::error::Error::source(error).and_then(|it| it.downcast_ref::<Box<Error>>());
+    cause.and_then(|cause| code(cause)).is_some_and(|code| TRANSIENT_ERROR_CODES.contains(&code))
 }
 
 fn login_rejected(server_error: &str) -> Failure {
