@@ -108,8 +108,9 @@ impl EtcdCluster {
     }
 
     pub(super) async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
-        let found =
-            self.all_with_prefix("list the records", &layout::record_name(prefix), false).await?;
+        let without_value = |kv| KeyValue { value: Vec::new(), ..kv };
+        let name = layout::record_name(prefix);
+        let found = self.all_with_prefix("list the records", &name, without_value).await?;
         let left = self.times_left(found.iter().map(|kv| kv.lease).collect()).await?;
         // The server rounds down to seconds.
         let left =
@@ -120,20 +121,20 @@ impl EtcdCluster {
             .collect())
     }
 
+    /// Lists the keys with `prefix`, passing each through `reduce`. It always requests the values,
+    /// because etcd 3.7 omits the leases from a keys-only response.
     pub(super) async fn all_with_prefix(
         &self,
         attempt: &'static str,
         prefix: &str,
-        with_values: bool,
+        reduce: fn(KeyValue) -> KeyValue,
     ) -> Result<Vec<KeyValue>> {
         let ((mut first, end), mut all) = (layout::prefix_range(prefix), Vec::new());
         loop {
-            let request = RangeRequest {
-                keys_only: !with_values,
-                ..txn::names(first, end.clone(), LIST_PAGE_SIZE)
-            };
+            let request =
+                RangeRequest { keys_only: false, ..txn::names(first, end.clone(), LIST_PAGE_SIZE) };
             let page = self.wire.call(attempt, &RANGE, request).await?.body;
-            all.extend(page.kvs);
+            all.extend(page.kvs.into_iter().map(reduce));
             match all.last() {
                 Some(KeyValue { key, .. }) if page.more => first = [key, &[0][..]].concat(),
                 _ => return Ok(all),

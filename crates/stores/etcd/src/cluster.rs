@@ -9,6 +9,7 @@ use leasehold_store::random;
 use tokio::sync::OnceCell;
 
 use super::claims::Claims;
+use super::compaction::Compactor;
 use super::config::Config;
 use super::layout::LeaseId;
 use super::lease_pool::LeasePool;
@@ -26,6 +27,7 @@ pub(super) struct EtcdCluster {
     pub(super) sessions: Sessions,
     pub(super) lease_pool: LeasePool,
     pub(super) checked: OnceCell<()>,
+    pub(super) compactor: Compactor,
     /// Distinguishes this handle's writes to a session key from other clients' writes.
     nonce: String,
 }
@@ -40,6 +42,7 @@ impl EtcdCluster {
             sessions: Sessions::default(),
             lease_pool: LeasePool::default(),
             checked: OnceCell::new(),
+            compactor: Compactor::default(),
             nonce: random::token().unwrap_or_default(),
         })
     }

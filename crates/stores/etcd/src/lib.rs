@@ -3,6 +3,7 @@
 mod browse;
 mod claims;
 mod cluster;
+mod compaction;
 mod config;
 mod examine;
 mod fence;

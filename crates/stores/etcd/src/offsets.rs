@@ -97,7 +97,7 @@ impl Offsets {
 }
 
 async fn read(cluster: &EtcdCluster) -> Result<Table> {
-    let found = cluster.all_with_prefix(READ, OFFSET_PREFIX, true).await?;
+    let found = cluster.all_with_prefix(READ, OFFSET_PREFIX, std::convert::identity).await?;
     let row = |name: &[u8], value: &[u8]| {
         let prefix = str::from_utf8(name).ok()?.strip_prefix(OFFSET_PREFIX)?;
         Some((prefix.to_owned(), str::from_utf8(value).ok()?.parse().ok()?))

@@ -3,10 +3,10 @@
 use std::marker::PhantomData;
 
 use super::proto::{
-    AuthenticateRequest, AuthenticateResponse, DeleteRequest, DeleteResponse, GrantRequest,
-    GrantResponse, Header, LeaseRequest, LeaseResponse, MembersResponse, PutRequest, PutResponse,
-    RangeRequest, RangeResponse, StatusResponse, TxnRequest, TxnResponse, WatchRequest,
-    WatchResponse,
+    AuthenticateRequest, AuthenticateResponse, CompactionRequest, DeleteRequest, DeleteResponse,
+    GrantRequest, GrantResponse, Header, LeaseRequest, LeaseResponse, MembersResponse, PutRequest,
+    PutResponse, RangeRequest, RangeResponse, StatusResponse, TxnRequest, TxnResponse,
+    WatchRequest, WatchResponse,
 };
 
 /// A method with request type `Q` and response type `A`, either of which may be streamed. `()` is
@@ -43,6 +43,8 @@ pub(super) const DELETE: Procedure<DeleteRequest, DeleteResponse> =
     Procedure::writing("/etcdserverpb.KV/DeleteRange").linearizable(|response| response.header);
 pub(super) const TXN: Procedure<TxnRequest, TxnResponse> =
     Procedure::writing("/etcdserverpb.KV/Txn").linearizable(|response| response.header);
+pub(super) const COMPACT: Procedure<CompactionRequest, ()> =
+    Procedure::writing("/etcdserverpb.KV/Compact");
 pub(super) const WATCH: Procedure<WatchRequest, WatchResponse> =
     Procedure::reading("/etcdserverpb.Watch/Watch");
 pub(super) const GRANT: Procedure<GrantRequest, GrantResponse> =

@@ -290,6 +290,12 @@ pub(super) struct WatchResponse {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
+pub(super) struct CompactionRequest {
+    #[prost(int64, tag = "1")]
+    pub(super) revision: i64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct GrantRequest {
     /// Seconds.
     #[prost(int64, tag = "1")]
@@ -356,6 +362,9 @@ pub(super) struct StatusResponse {
     /// Includes alarms.
     #[prost(string, repeated, tag = "8")]
     pub(super) errors: Vec<String>,
+    /// `size` without the free pages.
+    #[prost(int64, tag = "9")]
+    pub(super) size_in_use: i64,
     #[prost(bool, tag = "10")]
     pub(super) learner: bool,
     /// Always 0 before version 3.6.

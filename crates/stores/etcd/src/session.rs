@@ -69,6 +69,7 @@ impl EtcdCluster {
     }
 
     fn add_session(&self, lease: LeaseId, terms: &Terms, epoch: i64) {
+        self.compactor.check_if_due(&self.wire);
         self.mailbox.expect_session(&lease.session());
         self.sessions.add(lease, terms, epoch, self.wire.revisions.seen().restores);
     }
@@ -143,7 +144,11 @@ impl EtcdCluster {
     }
 
     async fn check_version(&self) -> Result<()> {
-        let version = version_in(self.wire.call(OPEN, &STATUS, ()).await)?;
+        let status = self.wire.call(OPEN, &STATUS, ()).await;
+        if let Ok(status) = &status {
+            self.compactor.start(&self.wire, &status.body).await;
+        }
+        let version = version_in(status)?;
         if is_old(&version) {
             let detail = format!(
                 "the server runs etcd {version}, but leasehold requires {}.{} or newer",
@@ -157,6 +162,7 @@ impl EtcdCluster {
     pub(super) async fn renew(self: &Arc<Self>, lease: LeaseId, roll: &[Claim]) -> Result<Renewed> {
         // Clients on several runtimes may share the handle, and the task stops with its runtime.
         self.watches.ensure_task(&self.wire, self);
+        self.compactor.check_if_due(&self.wire);
         let (external_changes, number) = self.sessions.renewal(lease);
         // Read this first, because a concurrent renewal may forget the session.
         let restores = self.sessions.restores(lease);

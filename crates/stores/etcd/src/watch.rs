@@ -205,13 +205,13 @@ impl<L: WatchListener> WatchTask<L> {
     /// Opens a stream to the preferred member, creates all watches, and runs until it stops.
     async fn stream(&mut self) -> StreamEnd {
         let (up, requests) = unbounded();
-        let mut created = self.create_all(&up);
+        let (mut created, mut unconfirmed) = self.create_all(&up);
         // The server does not respond to a stream that has no request.
         while created.is_empty() {
             if self.commands.next().await.is_none() {
                 return StreamEnd::Closed;
             }
-            created = self.create_all(&up);
+            (created, unconfirmed) = self.create_all(&up);
         }
         let at = self.wire.preferred();
         let mut down = match self.wire.watch(at, requests).await {
@@ -226,7 +226,13 @@ impl<L: WatchListener> WatchTask<L> {
                     None => return StreamEnd::Closed,
                 },
                 message = next(&mut down) => match message {
-                    Ok(message) => if let Some(end) = self.handle_response(message) { return end },
+                    Ok(message) => {
+                        let confirms = usize::from(message.created);
+                        if let Some(end) = self.handle_response(message, unconfirmed == 0) {
+                            return end;
+                        }
+                        unconfirmed = unconfirmed.saturating_sub(confirms);
+                    }
                     Err(failure) if failure.sign == Sign::Break => return StreamEnd::Broken,
                     Err(failure) => { self.failed(at, &failure); return StreamEnd::Broken; }
                 },
@@ -235,15 +241,17 @@ impl<L: WatchListener> WatchTask<L> {
         }
     }
 
-    fn create_all(&self, up: &UnboundedSender<WatchRequest>) -> HashSet<i64> {
-        let mut created = HashSet::new();
+    /// Returns the watches, and the number of requests, which the server confirms in order.
+    fn create_all(&self, up: &UnboundedSender<WatchRequest>) -> (HashSet<i64>, usize) {
+        let (mut created, mut sent) = (HashSet::new(), 0);
         for (id, registration) in self.watches.table.lock().iter() {
             created.insert(*id);
             for request in create(*id, registration) {
                 let _ = up.unbounded_send(request);
+                sent += 1;
             }
         }
-        created
+        (created, sent)
     }
 
     fn failed(&self, at: Preferred, failure: &Failure) -> StreamEnd {
@@ -287,8 +295,9 @@ impl<L: WatchListener> WatchTask<L> {
         }
     }
 
-    /// Returns the reason if the stream must be closed.
-    fn handle_response(&self, mut message: WatchResponse) -> Option<StreamEnd> {
+    /// Returns the reason if the stream must be closed. A stream `has_worked` once the server has
+    /// accepted all the watches with which it was opened.
+    fn handle_response(&self, mut message: WatchResponse, has_worked: bool) -> Option<StreamEnd> {
         let (id, is_second) = (message.watch_id.div_euclid(2), message.watch_id % 2 == 1);
         let revision = message.header.map_or(0, |header| header.revision);
         if message.canceled && message.compact_revision > 0 {
@@ -301,8 +310,14 @@ impl<L: WatchListener> WatchTask<L> {
             Some(registration) if !message.canceled => registration,
             // This process cancelled the watch, but the server may not know yet.
             None if id != NO_WATCH => return None,
+            // A stream keeps its first auth token, and a JWT expires even while it is in use. If
+            // the watch is denied for another reason, the next stream fails and backs off.
+            _ if has_worked => {
+                tracing::debug!(reason = message.cancel_reason, "replacing the watch stream");
+                self.wire.forget_token();
+                return Some(StreamEnd::Broken);
+            }
             _ => {
-                // The watch was denied. Replace the stream, which has an outdated auth token.
                 tracing::warn!(reason = message.cancel_reason, "etcd rejected a watch");
                 self.wire.forget_token();
                 return Some(StreamEnd::Failed);

@@ -9,6 +9,7 @@ mod cost;
 mod earlier;
 mod elections;
 mod examine;
+mod expiry;
 mod faults;
 mod full;
 mod interoperation;
