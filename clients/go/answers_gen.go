@@ -134,7 +134,7 @@ type History struct {
 type Decision struct {
 	// Whether the caller got the permits.
 	Allowed bool
-	// The burst size.
+	// The most permits that can be taken at once.
 	Limit int64 `json:"limit"`
 	// How many permits are available now.
 	Remaining int

@@ -37,8 +37,8 @@ func FailOpen() Option {
 	return Option{"take", "away", "open"}
 }
 
-// Burst is an option for a rate. How many permits can be taken at once after an idle period.
-// Default: one period's permits.
+// Burst is an option for a rate. Makes the limit a token bucket of this size, so a period can
+// admit the rate plus the burst. Default: no period admits more than the rate.
 func Burst(n int) Option {
 	return Option{"take", "burst", n}
 }

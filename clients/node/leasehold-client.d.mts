@@ -220,7 +220,7 @@ export interface HoldOptions {
 export interface RateOptions {
   /** How many permits to take, all or none. Default: 1. */
   permits?: number;
-  /** How many permits there are after an idle time. Default: those of one period. */
+  /** Makes the limit a token bucket of this size. Default: no period admits more than the rate. */
   burst?: number;
   /** How long to wait for the permits. Default: 0. */
   wait?: Duration;
@@ -808,7 +808,7 @@ export interface Line {
 export interface Decision {
   /** Whether the caller got the permits. */
   allowed: boolean;
-  /** The burst size. */
+  /** The most permits that can be taken at once. */
   limit: number;
   /** How many permits are available now. */
   remaining: number;

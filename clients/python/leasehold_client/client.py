@@ -630,7 +630,7 @@ class Client(Recipes):
 
             rate     such as "100/s", "5/min" or "10/500ms". All callers must pass the same rate
             permits  how many to take, either all or none
-            burst    the permits available after an idle period. Default: one period's worth
+            burst    a token bucket's size. Default: no period admits more than the rate
             wait     seconds to wait for the permits. None waits forever, even through outages
             away     in an outage, "closed" raises Unavailable and "open" limits this process alone
         """

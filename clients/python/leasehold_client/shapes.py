@@ -317,7 +317,7 @@ class Decision(NamedTuple):
     retry_after: float
     #: How many permits are available now.
     remaining: int
-    #: The burst size.
+    #: The most permits that can be taken at once.
     limit: int
     #: The time until all permits are refilled, if no more are taken.
     reset_after: float

@@ -10,6 +10,7 @@ mod quorum;
 mod rate_reservations;
 mod rate_simulation;
 mod rate_turns;
+mod rate_window;
 mod recipes;
 mod register;
 mod sole;

@@ -3,11 +3,11 @@
 //! never spend more than its rate, its burst and the stated overshoot allow.
 
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BinaryHeap, VecDeque};
 use std::time::Duration;
 
 use leasehold_core::backoff::Random;
-use leasehold_core::rate::{Batch, Meter, Now, Parts};
+use leasehold_core::rate::{Batch, Meter, Now};
 use leasehold_core::{Moment, Order, Quota};
 
 const HOUR: u64 = 3_600 * SECOND;
@@ -87,13 +87,16 @@ struct World {
     count: u64,
     processes: Vec<Process>,
     /// The record, and when it expires.
-    record: Option<(Parts, u64)>,
+    record: Option<(Meter, u64)>,
     version: u64,
     writes: u64,
     /// A leaky bucket over all spent permits: the most that was spent in any time beyond the rate.
     level: u128,
     leaked: u64,
     most: u128,
+    /// When each permit of the last period was spent, and the most that any period had.
+    recent: VecDeque<u64>,
+    most_in_a_period: usize,
 }
 
 impl World {
@@ -124,6 +127,8 @@ impl World {
             level: 0,
             leaked: 0,
             most: 0,
+            recent: VecDeque::new(),
+            most_in_a_period: 0,
         };
         for process in 0..weather.processes {
             world.later(0, process, Event::Call);
@@ -243,7 +248,7 @@ impl World {
             self.record = None;
             self.version += 1;
         }
-        let written = self.record.and_then(|(parts, _)| Meter::from_parts(parts));
+        let written = self.record.map(|(meter, _)| meter);
         // The answer arrives after its way back.
         let arrives = self.now + self.below(self.weather.way);
         let now = if self.weather.apart == 0 {
@@ -251,12 +256,10 @@ impl World {
         } else {
             Now::Own(Duration::from_nanos(self.processes[process].clock + arrives))
         };
-        let (mut meter, _) = Meter::opened(self.quota, written, now);
         let version = self.version;
         let Some(exchange) = &mut self.processes[process].exchange else { return };
-        exchange.taken = exchange.order.pick(meter.available());
-        meter.take(exchange.taken);
-        (exchange.version, exchange.meter) = (version, meter);
+        let (drawn, _) = exchange.order.draw(written, now);
+        (exchange.version, exchange.meter, exchange.taken) = (version, drawn.meter, drawn.taken);
         let way = arrives - self.now + self.below(self.weather.way);
         self.later(way, process, Event::Write);
     }
@@ -272,7 +275,7 @@ impl World {
             return self.begin(process, permits);
         }
         let keep = u64::try_from(exchange.meter.keep().as_nanos()).expect("fits");
-        self.record = Some((exchange.meter.parts(), self.now + keep));
+        self.record = Some((exchange.meter, self.now + keep));
         self.version += 1;
         self.writes += 1;
         let lost = self.one_in(self.weather.lost);
@@ -306,6 +309,14 @@ impl World {
             self.level.saturating_sub(given) + u128::from(permits) * rate.period().as_nanos();
         self.most = self.most.max(self.level);
         self.processes[process].spent += u64::from(permits);
+        // A call gets its permits up to three ways after the store has counted them.
+        let period = u64::try_from(rate.period().as_nanos()).expect("fits");
+        let period = period.saturating_sub(3 * self.weather.way);
+        while self.recent.front().is_some_and(|at| at + period <= self.now) {
+            self.recent.pop_front();
+        }
+        self.recent.extend((0..permits).map(|_| self.now));
+        self.most_in_a_period = self.most_in_a_period.max(self.recent.len());
     }
 }
 
@@ -391,4 +402,24 @@ fn the_overshoot_is_no_more_than_it_must_be() {
     world.run(60 * SECOND);
     let most = world.most.div_ceil(quota.rate().period().as_nanos());
     assert!(most > 1_001, "{most}");
+}
+
+#[test]
+fn without_a_burst_no_period_exceeds_the_rate() {
+    let lone = Weather { processes: 1, ..FAR };
+    for (rate, weather, least_percent) in [
+        ("1000/s", Weather { tides: true, ..CALM }, 40),
+        ("300/s", Weather { lost: 10, ..CALM }, 60),
+        ("5/10s", CALM, 90),
+        ("1000/s", Weather { steady: true, ..CALM }, 85),
+        ("1000/s", lone, 60),
+    ] {
+        let quota = Quota::per_period(rate.parse().expect("a rate"));
+        let mut world = World::new(quota, weather, 9);
+        world.run(100 * SECOND);
+        assert!(world.most_in_a_period <= quota.burst() as usize, "{rate}, {weather:?}");
+        let spent: u64 = world.processes.iter().map(|process| process.spent).sum();
+        let percent = spent * quota.rate().period().as_secs() / u64::from(quota.burst());
+        assert!(percent >= least_percent, "{rate}, {weather:?}: {percent}%");
+    }
 }

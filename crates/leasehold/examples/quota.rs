@@ -10,7 +10,7 @@ use leasehold::{Away, Client, Result};
 ///
 /// If the store refuses. While it is away, no call is made ([`Away::Closed`]).
 pub(crate) async fn calls(client: &Client, calls: u32, mut call: impl FnMut()) -> Result<u32> {
-    let quota = client.limiter("api.example", "100/s", Away::Closed)?.burst(20)?;
+    let quota = client.limiter("api.example", "100/s", Away::Closed)?;
     for _ in 0..calls {
         quota.acquire(1).await?;
         call();

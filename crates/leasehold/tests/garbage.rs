@@ -69,7 +69,16 @@ fn record() -> impl Strategy<Value = String> {
     let number = || select(vec![0, 1, 1000, 1_600_000_000_000, u64::MAX]);
     let small = || select(vec![0, 1, 3, u32::MAX]);
     let text = || select(vec!["", "0", "v1", "\u{1b}", "k"]);
-    let kinds = ["election/1", "job/1", "slots/1", "limiter/1", "experience/1", "job/2", "mine"];
+    let kinds = [
+        "election/1",
+        "job/1",
+        "slots/1",
+        "limiter/1",
+        "limiter/2",
+        "experience/1",
+        "job/2",
+        "mine",
+    ];
     let kind = select(kinds.to_vec());
     let numbers = (number(), number(), number(), number());
     let others = (small(), small(), text(), text(), any::<Option<bool>>(), any::<bool>());
@@ -77,6 +86,10 @@ fn record() -> impl Strategy<Value = String> {
         if kind == "limiter/1" {
             let rate = format!(r#"{{"leasehold":"{kind}","permits":{few},"period_ns":{a},"#);
             return format!(r#"{rate}"burst":{more},"at_us":{b},"owed_us":{c},"rest":{d}}}"#);
+        }
+        if kind == "limiter/2" {
+            let rate = format!(r#"{{"leasehold":"{kind}","permits":{few},"period_ns":{a},"#);
+            return format!(r#"{rate}"at_us":{b},"counters":[{c},{more},{d},{few}]}}"#);
         }
         let change = json!({"term": a, "owner": owner, "note": period, "resigned": rare});
         let record = json!({

@@ -16,8 +16,13 @@ fn clients() -> [Client; 2] {
     [(); 2].map(|()| Client::builder().store(store.clone()).build().expect("a client"))
 }
 
-fn limiters(rate: &str) -> [Limiter; 2] {
+fn windows(rate: &str) -> [Limiter; 2] {
     clients().map(|client| client.limiter("k", rate, Away::Closed).expect("a limiter"))
+}
+
+/// Token buckets that hold one period's permits.
+fn limiters(rate: &str) -> [Limiter; 2] {
+    windows(rate).map(|it| it.clone().burst(it.quota().burst()).expect("a burst"))
 }
 
 async fn pass(millis: u64) {
@@ -33,6 +38,56 @@ async fn a_large_call_waits_about_twice_the_time_of_its_permits() {
     let began = clock::now();
     large.acquire_within(300, Duration::from_secs(7)).await.expect("its turn");
     assert!(clock::now().since(began) >= Duration::from_secs(3));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_limit_admits_its_rate_and_no_more() {
+    for (rate, permits) in [("5/10s", 5), ("100/s", 100), ("5000/s", 5000)] {
+        let [limiter, _] = windows(rate);
+        for _ in 0..permits {
+            assert!(limiter.try_acquire(1).await.expect("answers").allowed, "{rate}");
+        }
+        pass(u64::try_from(limiter.quota().rate().period().as_millis()).expect("fits") - 1).await;
+        assert!(!limiter.try_acquire(1).await.expect("answers").allowed, "{rate}");
+        pass(101).await;
+        assert!(limiter.try_acquire(permits).await.expect("answers").allowed, "{rate}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_large_call_gets_its_turn_within_a_window() {
+    let [large, cheap] = windows("30/3s");
+    let (granted, log) = std::sync::mpsc::channel();
+    let own = granted.clone();
+    tokio::spawn(async move {
+        while cheap.acquire(1).await.is_ok() && own.send(clock::now()).is_ok() {
+            pass(90).await;
+        }
+    });
+    for _ in 0..3 {
+        pass(5_000).await;
+        large.acquire_within(30, Duration::from_secs(10)).await.expect("its turn");
+        (0..30).for_each(|_| granted.send(clock::now()).expect("open"));
+    }
+    let times: Vec<_> = log.try_iter().collect();
+    assert!(times.len() > 150, "{}", times.len());
+    // The simulated timers have a resolution of a millisecond.
+    let shortest = times.windows(31).map(|it| it[30].since(it[0])).min();
+    assert!(shortest >= Some(Duration::from_millis(2_998)), "{shortest:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_window_refunds_a_cancelled_reservation() {
+    let [large, cheap] = windows("10/10h");
+    cheap.acquire(5).await.expect("permits");
+    let waiting = tokio::spawn(async move { large.acquire(10).await });
+    pass(1_000).await;
+    cheap.acquire(1).await.expect("overtakes");
+    pass(2 * UNTIL_RESERVED).await;
+    assert_eq!(cheap.peek().await.expect("answers").remaining, 0);
+    waiting.abort();
+    pass(10).await;
+    assert_eq!(cheap.peek().await.expect("answers").remaining, 4);
 }
 
 #[tokio::test(start_paused = true)]
@@ -77,7 +132,8 @@ async fn a_backlog_follows_the_number_of_slots_in_its_order() {
 async fn close_refunds_and_others_see_it_within_a_second() {
     for spelling in ["10/10h", "20/20h"] {
         let [closing, other] = clients();
-        let large = closing.limiter("k", "10/10h", Away::Closed).expect("a limiter");
+        let large = closing.limiter("k", "10/10h", Away::Closed).and_then(|it| it.burst(10));
+        let large = large.expect("a limiter");
         let cheap = other.limiter("k", spelling, Away::Closed).and_then(|it| it.burst(10));
         let cheap = cheap.expect("a limiter");
         cheap.acquire(5).await.expect("permits");

@@ -397,7 +397,7 @@ impl From<&Leadership> for Leader {
 pub struct Decision {
     /// Whether the caller got the permits.
     allowed: bool,
-    /// The burst size.
+    /// The most permits that can be taken at once.
     #[schema(value_type = u64)]
     limit: u32,
     /// How many permits are available now.

@@ -15,7 +15,8 @@ pub struct RateRequest {
     /// rate.
     #[schema(example = "100/s")]
     pub rate: String,
-    /// How many permits can be taken at once after an idle period. Default: one period's permits.
+    /// Makes the limit a token bucket of this size, so a period can admit the rate plus the
+    /// burst. Default: no period admits more than the rate.
     pub burst: Option<u32>,
     /// How many permits to take (all or nothing). Default: 1.
     pub permits: Option<u32>,

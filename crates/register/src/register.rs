@@ -183,6 +183,7 @@ impl Profile {
         guarantees.properties = self.properties;
         guarantees.lapse_delay = self.bounds().lapse_delay();
         guarantees.clock_uncertainty = self.skew.saturating_add(self.resolution);
+        guarantees.clock_resolution = self.resolution;
         guarantees.longest_line = self.longest_line;
         // Each key has its own request, whose failure must not affect holds on other keys.
         guarantees.renew_batch = 1;

@@ -438,6 +438,9 @@ pub struct Guarantees {
     /// The maximum difference between two simultaneous readings of the store's time. A limiter can
     /// exceed its rate by the permits that accrue in this time.
     pub clock_uncertainty: Duration,
+    /// The step of the store's clock, if it is coarser than a microsecond. A rate limit without a
+    /// burst counts its permits for this much longer.
+    pub clock_resolution: Duration,
     /// Whether a healthy request may outlast the client's retry timeout. If so, the client keeps a
     /// slow renewal running alongside its retry, and uses the first response.
     pub answers_slowly: bool,
@@ -468,6 +471,7 @@ impl Guarantees {
             tells_time_left: false,
             longest_line: usize::MAX,
             clock_uncertainty: Duration::ZERO,
+            clock_resolution: Duration::ZERO,
             answers_slowly: false,
             brief_quarantine: Duration::ZERO,
         }

@@ -15,15 +15,18 @@ const FAIL_OPEN_PERIOD = 1_000;
 /** The longest long poll. */
 const MAX_POLL = 20_000;
 const MAX_TOTAL_WAIT = 1e12;
+const WINDOW_COUNTERS = 32;
 
 /** @param {ReturnType<typeof requestError>} error */
 const isTransient = ({ status, answer }) => OUTAGE_STATUSES.includes(status) && problemOf(answer) !== "store-failed";
 
-/** The local limiter (GCRA) that this process uses while the store is unreachable. */
+/** The limiter that this process uses while the store is unreachable. */
 class LocalLimiter {
   #each;
   #limit;
-  /** When the burst is fully refilled. */
+  /** Without a burst, the recent permits and when they return. @type {{ end: number, count: number }[] | null} */
+  #counters;
+  /** When all permits are available again. */
   fullAt = -Infinity;
 
   /** @param {string} rate @param {number} [burst] */
@@ -31,6 +34,7 @@ class LocalLimiter {
     const [, permits, period = ""] = /^\s*(\d+)\s*\/(.*)$/s.exec(rate) ?? [];
     this.#each = lengthOf(period.trim()) / Number(permits);
     this.#limit = burst ?? Number(permits);
+    this.#counters = typeof burst === "number" ? null : [];
     if (this.#each > 0 && this.#each < Infinity) return;
     throw new Invalid('invalid rate for `away: "open"`. Use a form such as 100/s, 5/min or 10/500ms.', 422);
   }
@@ -38,15 +42,41 @@ class LocalLimiter {
   /** @param {number} permits */
   take(permits) {
     if (!(permits >= 1 && permits <= this.#limit)) {
-      throw new Invalid(`\`permits\` must be between 1 and the burst size (${this.#limit})`, 422);
+      throw new Invalid(`\`permits\` must be between 1 and ${this.#limit}`, 422);
     }
-    const [time, each, limit] = [now(), this.#each, this.#limit];
+    const time = now();
+    const [after, remaining] = this.#counters
+      ? this.#takeFromWindow(this.#counters, permits, time)
+      : this.#takeFromBucket(permits, time);
+    const times = { retry_after_ms: Math.ceil(after), reset_after_ms: Math.ceil(Math.max(0, this.fullAt - time)) };
+    return { allowed: after === 0, limit: this.#limit, remaining, ...times, alone: true };
+  }
+
+  /**
+   * Returns the time until the permits are available (0 if taken), and the permits left.
+   * @param {{ end: number, count: number }[]} counters @param {number} permits @param {number} time
+   */
+  #takeFromWindow(counters, permits, time) {
+    while (counters.length > 0 && counters[0].end <= time) counters.shift();
+    const left = counters.reduce((rest, { count }) => rest - count, this.#limit);
+    let free = left;
+    const awaited = permits > left && counters.find(({ count }) => (free += count) >= permits);
+    if (awaited) return [awaited.end - time, left];
+    const [period, last] = [this.#each * this.#limit, counters.at(-1)];
+    const slotOf = (/** @type {number} */ end) => Math.floor(end * WINDOW_COUNTERS / period);
+    this.fullAt = time + period;
+    if (last && slotOf(last.end) === slotOf(this.fullAt)) [last.end, last.count] = [this.fullAt, last.count + permits];
+    else counters.push({ end: this.fullAt, count: permits });
+    return [0, left - permits];
+  }
+
+  /** The same for a token bucket (GCRA). @param {number} permits @param {number} time */
+  #takeFromBucket(permits, time) {
+    const [each, limit] = [this.#each, this.#limit];
     let debt = Math.max(0, this.fullAt - time);
-    const after = Math.max(0, Math.ceil(debt - (limit - permits) * each));
+    const after = Math.max(0, debt - (limit - permits) * each);
     if (after === 0) this.fullAt = time + (debt += permits * each);
-    const remaining = Math.max(0, Math.floor(limit - debt / each));
-    const times = { retry_after_ms: after, reset_after_ms: Math.ceil(debt) };
-    return { allowed: after === 0, limit, remaining, ...times, alone: true };
+    return [after, Math.max(0, Math.floor(limit - debt / each))];
   }
 }
 

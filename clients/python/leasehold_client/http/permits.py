@@ -29,6 +29,7 @@ DURATION_PART = re.compile(r"(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?")
 FAIL_OPEN_PERIOD = 1.0  # seconds that a fail-open limiter skips unreachable gateways
 RATE_POLL = 20.0  # seconds: the longest long poll
 MAX_TOTAL_WAIT = 1e9  # seconds
+WINDOW_COUNTERS = 32
 
 
 def parse_rate(rate: str) -> tuple[int, float]:
@@ -46,6 +47,43 @@ def parse_rate(rate: str) -> tuple[int, float]:
     return int(count), period
 
 
+class Window:
+    """A local limit without a burst, which admits at most `limit` permits in any period."""
+
+    def __init__(self, limit: int, period: float) -> None:
+        self._limit, self._period, self.full_at = limit, period, 0.0
+        self._counters: list[tuple[float, int]] = []  # permits, after the time when they return
+
+    def take(self, permits: int, moment: float) -> tuple[float, int]:
+        """Returns the time until `permits` are available (0 if taken), and the permits left."""
+        counters = self._counters = [it for it in self._counters if it[0] > moment]
+        free = left = self._limit - sum(count for _, count in counters)
+        if permits > left:
+            for end, count in counters:
+                if (free := free + count) >= permits:
+                    return end - moment, left
+        self.full_at, slot = moment + self._period, self._period / WINDOW_COUNTERS
+        is_shared = counters and counters[-1][0] // slot == self.full_at // slot
+        counters.append((self.full_at, permits + (counters.pop()[1] if is_shared else 0)))
+        return 0.0, left - permits
+
+
+class Bucket:
+    """A local token bucket (GCRA), which gains a permit every `each` seconds."""
+
+    def __init__(self, burst: int, each: float) -> None:
+        self._burst, self._each, self.full_at = burst, each, 0.0
+
+    def take(self, permits: int, moment: float) -> tuple[float, int]:
+        """Like `Window.take`."""
+        owed = max(0.0, self.full_at - moment)
+        lacking = owed - (self._burst - permits) * self._each
+        if lacking <= 1e-9:
+            lacking, owed = 0.0, owed + permits * self._each
+            self.full_at = moment + owed
+        return lacking, max(0, int(self._burst - owed / self._each + 1e-6))
+
+
 class RateLimiter:
     """Queues denied callers locally by key, so that only the first one waits at a gateway."""
 
@@ -54,7 +92,7 @@ class RateLimiter:
         self._denials: dict[str, JsonObject] = {}  # the last denial for each key with a queue
         self._fail_open_until = 0.0
         self._polls_until = 0.0  # set if a gateway has too many waiters
-        self._refilled_at: dict[tuple[str, str], float] = {}  # when the burst is fully refilled
+        self._local: dict[tuple[str, str, int | None], Window | Bucket] = {}
 
     def take(self, key: str, request: RateRequest, wait: float | None) -> Steps[JsonObject]:
         until = deadline_of(wait, now())
@@ -124,24 +162,19 @@ class RateLimiter:
 
     def _take_locally(self, key: str, request: RateRequest) -> JsonObject:
         count, period = parse_rate(request.rate)
-        burst, each, moment = request.burst or count, period / count, now()
-        if not 1 <= request.permits <= burst:
-            raise Invalid(
-                f"`permits` must be from 1 to the burst of {burst}, not {request.permits}"
-            )
-        if len(self._refilled_at) % 1024 == 1023:
-            self._refilled_at = {name: at for name, at in self._refilled_at.items() if at > moment}
-        owed = max(0.0, self._refilled_at.get((key, request.rate), 0.0) - moment)
-        lacking = owed - (burst - request.permits) * each
-        allowed = lacking <= 1e-9
-        if allowed:
-            owed += request.permits * each
-            self._refilled_at[key, request.rate] = moment + owed
+        limit, moment = request.burst or count, now()
+        if not 1 <= request.permits <= limit:
+            raise Invalid(f"`permits` must be from 1 to {limit}, not {request.permits}")
+        if len(self._local) % 1024 == 1023:
+            self._local = {name: it for name, it in self._local.items() if it.full_at > moment}
+        new = Window(count, period) if request.burst is None else Bucket(limit, period / count)
+        local = self._local.setdefault((key, request.rate, request.burst), new)
+        lacking, remaining = local.take(request.permits, moment)
         return {
-            "allowed": allowed,
-            "limit": burst,
-            "remaining": max(0, int(burst - owed / each + 1e-6)),
-            "retry_after_ms": 0 if allowed else math.ceil(lacking * 1000),
-            "reset_after_ms": math.ceil(owed * 1000),
+            "allowed": not lacking,
+            "limit": limit,
+            "remaining": remaining,
+            "retry_after_ms": math.ceil(lacking * 1000),
+            "reset_after_ms": math.ceil(max(0.0, local.full_at - moment) * 1000),
             "alone": True,
         }

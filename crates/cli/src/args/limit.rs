@@ -10,13 +10,13 @@ use crate::exit;
 
 /// Run a command if a shared rate limit allows it
 ///
-/// All callers with the same store and KEY share one rate limit. Permits refill evenly, up to the
-/// burst size. If a permit is available, CMD replaces the leasehold process, so the exit code is
-/// CMD's own. Otherwise leasehold exits with 75, or waits if you pass --wait (exit code 124 on
-/// timeout). Without CMD, it exits with 0 when it gets a permit.
+/// All callers with the same store and KEY share one rate limit. If a permit is available, CMD
+/// replaces the leasehold process, so the exit code is CMD's own. Otherwise leasehold exits with
+/// 75, or waits if you pass --wait (exit code 124 on timeout). Without CMD, it exits with 0 when it
+/// gets a permit.
 ///
 /// Without CMD, or with --json when CMD is not run, prints the decision: whether you are limited,
-/// the limit (the burst size), the remaining permits, the time until you can retry, and the time
+/// the most permits at once, the remaining permits, the time until you can retry, and the time
 /// until all permits are refilled. With --json: {"key", "limited", "limit", "remaining",
 /// "retry_after_ms", "reset_ms", "alone"}. `alone` is true if the store was unavailable.
 ///
@@ -27,13 +27,11 @@ use crate::exit;
 pub(crate) struct LimitArgs {
     /// The rate limit key: 1 to 512 bytes of UTF-8
     pub(crate) key: Key,
-    /// How many permits are refilled per period, such as 100/s, 5/min, 1000/h or 10/500ms. A single
-    /// period can allow up to the rate plus the burst. For at most 60 in any 10 seconds, use --rate
-    /// 50/10s --burst 5
+    /// The most permits in any one period, such as 100/s, 5/min, 1000/h or 10/500ms
     #[arg(long, value_name = "RATE")]
     pub(crate) rate: Rate,
-    /// How many permits can be taken at once after an idle period [default: one period's permits,
-    /// so a single period can allow twice the rate]
+    /// Use a token bucket that holds N permits and refills evenly at the rate. One period can then
+    /// allow the rate plus the burst
     #[arg(long, value_name = "N")]
     pub(crate) burst: Option<u32>,
     /// How many permits to take (all or nothing)

@@ -5,13 +5,17 @@ use std::time::Duration;
 
 use super::meter::{Decision, Meter};
 use super::order::Order;
-use super::quota::{ANSWER, Quota, window};
+use super::quota::{ANSWER, Quota, WINDOW, window};
 use crate::Moment;
 
 const MIN_RETRY_AFTER: Duration = Duration::from_nanos(1);
 
 /// Below this many calls per batch interval, the process prefetches no permits.
 const PREFETCH_MIN_CALLS: u32 = 8;
+
+/// With a fast store, a sliding window's batch interval is at most its period divided by this. The
+/// window counts a batch until it has expired, so a long-lived batch would lower the rate.
+const INTERVALS_PER_PERIOD: u32 = 32;
 
 /// How long a process relies on the last state that it saw in the store. After that, another client
 /// may have changed the rate or deleted the record.
@@ -26,6 +30,8 @@ pub struct Batch {
     quota: Quota,
     stock: u32,
     until: Moment,
+    /// How long a sliding window lets the last order's permits be kept.
+    ordered_lifetime: Duration,
     seen: Option<SeenMeter>,
     /// The last response time, or half the previous value if that is longer. A batch that was sized
     /// for a slow response must last as long after a fast one.
@@ -70,6 +76,7 @@ impl Batch {
             quota,
             stock: 0,
             until: Moment::ORIGIN,
+            ordered_lifetime: Duration::ZERO,
             seen: None,
             response_time: Duration::ZERO,
             waiting_since: None,
@@ -137,6 +144,10 @@ impl Batch {
 
     /// The number of permits that justifies a request to the store.
     fn min_order_size(&self, queued: u32) -> u32 {
+        if self.quota.is_window {
+            // The next permits may be a whole period away.
+            return 0;
+        }
         let pressure = self.demand.heavy().permits.max(queued);
         pressure.min(self.accrued_per_interval()).min(self.quota.burst() / 2)
     }
@@ -144,7 +155,10 @@ impl Batch {
     /// The *batch interval*: how long a batch should last, which is half the time that it stays
     /// valid. A slow response takes just as long, so the next batch accrues while it is in flight.
     fn interval(&self) -> Duration {
-        window(self.response_time) / 2
+        if !self.quota.is_window {
+            return window(self.response_time) / 2;
+        }
+        self.response_time.max((self.quota.rate.period() / INTERVALS_PER_PERIOD).min(WINDOW / 2))
     }
 
     fn accrued_per_interval(&self) -> u32 {
@@ -167,12 +181,15 @@ impl Batch {
         let all = queue.len();
         // Some of the stock may expire before the response arrives.
         let (order, covered) = Order::new(self.quota, queue, self.stock(now + self.response_time));
-        if covered < all {
-            return (order, covered);
-        }
         let heavy = self.demand.heavy();
         let each = heavy.permits_per_call();
-        (order.ahead(heavy.calls.min(self.accrued_per_interval() / each), each), covered)
+        let calls = heavy.calls.min(self.accrued_per_interval() / each);
+        if covered < all || calls == 0 {
+            self.ordered_lifetime = Duration::ZERO;
+            return (order, covered);
+        }
+        self.ordered_lifetime = 2 * self.interval();
+        (order.ahead(calls, each).spent_within(self.ordered_lifetime), covered)
     }
 
     /// Records the response to a request that started at `began`, and returns the permits available
@@ -198,7 +215,9 @@ impl Batch {
     /// Stocks the `left` unspent permits from a request that started at `began` and took `taken`.
     pub fn keep(&mut self, began: Moment, left: u32, taken: u32) {
         if taken > 0 {
-            self.until = began + window(self.response_time);
+            let lifetime =
+                if self.quota.is_window { self.ordered_lifetime } else { 2 * self.interval() };
+            self.until = began + lifetime;
             // Permits beyond `taken` are from an older batch. Their lifetime must not be extended,
             // so they are dropped.
             self.stock = left.min(taken);

@@ -1,12 +1,12 @@
 //! A request for a rate limiter's permits, in a form that a store can execute atomically.
 //!
 //! [`Order::fill`] is the reference implementation. A store that implements it in Lua or SQL uses
-//! [`Order::numbers`], and the tests compare that implementation with `fill`.
+//! [`Order::window_numbers`] or [`Order::numbers`], and the tests compare that implementation with `fill`.
 
 use std::time::Duration;
 
 use super::meter::{Meter, Now, Parts};
-use super::quota::Quota;
+use super::quota::{NANOS_PER_MICRO, Quota, saturating_u64};
 use super::text;
 use crate::Record;
 
@@ -15,6 +15,7 @@ use crate::Record;
 pub struct Order {
     quota: Quota,
     offers: Vec<Offer>,
+    delay: Duration,
 }
 
 /// A series of amounts: for each `i` from 0 to `more`, take `take + i × step` permits if
@@ -40,12 +41,13 @@ pub struct Drawn {
     pub meter: Meter,
     /// The number of permits taken.
     pub taken: u32,
-    /// The burst in the previous record, or `None` if there was no record.
+    /// The burst in the previous record, or `None` if there was no token bucket.
     pub burst: Option<u32>,
 }
 
 /// A store's response to an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "nearly every response has a meter")]
 pub enum Taken {
     /// The store executed the order.
     Drawn(Drawn),
@@ -54,7 +56,16 @@ pub enum Taken {
     Apart,
 }
 
-/// An order's parameters, for an implementation in another language.
+/// The parameters of a sliding window's order, for an implementation in another language.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct WindowNumbers {
+    /// The permits per period.
+    pub limit: u32,
+    /// How long the permits count after they accrue, in microseconds.
+    pub counts_for: u64,
+}
+
+/// The parameters of a token bucket's order, for an implementation in another language.
 ///
 /// One permit costs `each` whole microseconds plus `each_rest` parts, where a microsecond has
 /// `per_us` parts. All numbers are below 2^53.
@@ -83,7 +94,7 @@ impl Order {
     /// The order serves as many calls as possible from the front of the queue, and the second value
     /// is how many it covers. Use [`Order::ahead`] to prefetch more permits.
     pub fn new(quota: Quota, queue: impl IntoIterator<Item = u32>, stock: u32) -> (Self, usize) {
-        let mut order = Self { quota, offers: Vec::new() };
+        let mut order = Self { quota, offers: Vec::new(), delay: Duration::ZERO };
         let (mut sum, mut covered) = (0_u32, 0);
         for permits in queue {
             let Some(next) = sum.checked_add(permits) else { break };
@@ -97,8 +108,17 @@ impl Order {
     }
 
     /// Builds an order that takes `permits` even if they have not accrued yet.
-    pub(super) fn reserving(quota: Quota, permits: u32) -> Self {
-        Self { quota, offers: vec![Offer { take: permits, step: 1, room: 0, stride: 1, more: 0 }] }
+    #[must_use]
+    pub fn reserving(quota: Quota, permits: u32) -> Self {
+        let offers = vec![Offer { take: permits, step: 1, room: 0, stride: 1, more: 0 }];
+        Self { quota, offers, delay: Duration::ZERO }
+    }
+
+    /// Makes a sliding window count the permits for `delay` longer, because they may be spent that
+    /// much later than the store's clock shows.
+    #[must_use]
+    pub fn spent_within(self, delay: Duration) -> Self {
+        if self.quota.is_window { Self { delay: self.delay + delay, ..self } } else { self }
     }
 
     /// Prefetches permits for up to `calls` more calls of `each` permits, if the store can serve
@@ -162,7 +182,7 @@ impl Order {
         let before = match written {
             None | Some([]) => None,
             Some(bytes) => {
-                let is_same = |meter: &Meter| meter.quota().rate() == self.quota.rate();
+                let is_same = |meter: &Meter| text::head(meter.quota()) == self.head();
                 Some(Meter::parse(bytes).filter(is_same)?)
             }
         };
@@ -175,20 +195,37 @@ impl Order {
     pub fn draw(&self, written: Option<Meter>, now: Now) -> (Drawn, Option<Record>) {
         let (mut meter, turned) = Meter::opened(self.quota, written, now);
         let taken = self.pick(meter.available());
-        meter.add_debt(taken);
-        let burst = written.map(|meter| meter.quota().burst());
+        meter.add_debt(taken, self.delay);
+        let burst = written.map(|meter| meter.quota()).filter(|it| !it.is_window).map(Quota::burst);
         let record = (taken > 0 || turned).then(|| meter.record()).flatten();
         (Drawn { meter, taken, burst }, record)
     }
 
-    /// Returns the record's prefix for this rate. It is followed by
-    /// `"burst":N,"at_us":N,"owed_us":N,"rest":N}`.
+    /// Returns the record's prefix for this rate. It is followed by `"at_us":N,"counters":[…]}` for
+    /// a window, and by `"burst":N,"at_us":N,"owed_us":N,"rest":N}` for a bucket.
     #[must_use]
     pub fn head(&self) -> String {
-        text::head(self.quota.rate())
+        text::head(self.quota)
     }
 
-    /// Returns the parameters for an implementation in another language.
+    /// Returns the parameters for an implementation in another language, if the quota is a sliding
+    /// window. Decode its response with [`Order::drawn_window`].
+    #[must_use]
+    pub fn window_numbers(&self) -> Option<WindowNumbers> {
+        let delay = saturating_u64(self.delay.as_nanos()).div_ceil(NANOS_PER_MICRO);
+        let counts_for = self.quota.rate.whole_period() / NANOS_PER_MICRO + delay;
+        self.quota.is_window.then_some(WindowNumbers { limit: self.quota.burst, counts_for })
+    }
+
+    /// Decodes a window's response: the permits taken, the time, and the counters as in a record.
+    /// Returns `None` if the values are invalid.
+    #[must_use]
+    pub fn drawn_window(&self, taken: u32, at: u64, counters: &[u64]) -> Option<Drawn> {
+        let meter = Meter::from_counters(self.quota.rate, at, counters)?;
+        Some(Drawn { meter, taken, burst: None })
+    }
+
+    /// Returns a token bucket's parameters for an implementation in another language.
     #[must_use]
     pub fn numbers(&self) -> Numbers {
         let per_us = self.quota.rate().per_us();

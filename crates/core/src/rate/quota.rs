@@ -42,11 +42,13 @@ pub struct Rate {
     pub(super) period: u64,
 }
 
-/// A rate and its burst, which is the number of permits available at once after an idle period.
+/// A rate and how it is enforced: [per period](Quota::per_period), or as a token bucket [with a
+/// burst](Quota::new).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Quota {
     pub(super) rate: Rate,
     pub(super) burst: u32,
+    pub(super) is_window: bool,
 }
 
 /// An error from creating or parsing a [`Rate`] or a [`Quota`].
@@ -131,6 +133,11 @@ impl Rate {
         u64::from(self.permits) * NANOS_PER_MICRO
     }
 
+    /// The period in nanoseconds, rounded up to the microsecond precision of a record.
+    pub(super) const fn whole_period(self) -> u64 {
+        self.period.next_multiple_of(NANOS_PER_MICRO)
+    }
+
     pub(super) fn permits_in(self, span: Duration) -> u64 {
         saturating_u64(span.as_nanos() * u128::from(self.permits) / u128::from(self.period))
     }
@@ -147,7 +154,13 @@ impl Quota {
     /// The maximum time to refill a burst: half of a record's maximum retention.
     pub const MAX_REFILL: Duration = Duration::from_secs(Record::MAX_KEEP.as_secs() / 2);
 
-    /// Creates a quota from a rate and a burst.
+    /// Creates a quota that admits at most the rate's permits in any interval of one period.
+    #[must_use]
+    pub const fn per_period(rate: Rate) -> Self {
+        Self { rate, burst: rate.permits, is_window: true }
+    }
+
+    /// Creates a token bucket that holds `burst` permits and refills evenly at `rate`.
     ///
     /// # Errors
     ///
@@ -157,7 +170,7 @@ impl Quota {
         if !(1..=Self::MAX_BURST).contains(&burst) {
             return Err(RateError::Burst { burst });
         }
-        let quota = Self { rate, burst };
+        let quota = Self { rate, burst, is_window: false };
         if quota.time_to_repay(quota.burst_debt()) > Self::MAX_REFILL {
             return Err(RateError::Refill { burst, rate });
         }
@@ -168,6 +181,12 @@ impl Quota {
     #[must_use]
     pub const fn rate(self) -> Rate {
         self.rate
+    }
+
+    /// Returns whether this is a sliding window from [`Quota::per_period`].
+    #[must_use]
+    pub const fn is_window(self) -> bool {
+        self.is_window
     }
 
     /// Returns how many permits can be taken at once after an idle period.

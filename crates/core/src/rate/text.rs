@@ -3,22 +3,28 @@
 //! The numbers come last and are below 2^53, so Redis's Lua, which has only doubles, can read and
 //! write them exactly.
 //!
-//! Records from release 2145e984 have the same kind but end with `at_ns` and `debt`. They are still
+//! A sliding window ends with `"at_us":N,"counters":[N,N,…]}`. Releases before 0.3.0 reject its
+//! kind, so they never issue permits beside it.
+//!
+//! Buckets from release 2145e984 have today's kind but end with `at_ns` and `debt`. They are still
 //! readable, and the next write replaces them.
 
 use std::str::FromStr;
 use std::time::Duration;
 
 use super::meter::{Meter, Parts};
-use super::quota::{NANOS_PER_MICRO, Rate};
+use super::quota::{NANOS_PER_MICRO, Quota, Rate};
 
-/// The kind of record that a limiter writes.
-pub const KIND: &str = "limiter/1";
+const BUCKET_KIND: &str = "limiter/1";
+const WINDOW_KIND: &str = "limiter/2";
+/// The kinds of record that a limiter writes.
+pub const KINDS: [&str; 2] = [BUCKET_KIND, WINDOW_KIND];
 
-/// The prefix of every record for this rate.
-pub(super) fn head(rate: Rate) -> String {
-    let Rate { permits, period } = rate;
-    format!(r#"{{"leasehold":"{KIND}","permits":{permits},"period_ns":{period},"#)
+/// The prefix of every record for this rate and kind of quota.
+pub(super) fn head(quota: Quota) -> String {
+    let Rate { permits, period } = quota.rate;
+    let kind = if quota.is_window { WINDOW_KIND } else { BUCKET_KIND };
+    format!(r#"{{"leasehold":"{kind}","permits":{permits},"period_ns":{period},"#)
 }
 
 impl Meter {
@@ -26,7 +32,11 @@ impl Meter {
     #[must_use]
     pub fn text(&self) -> String {
         let Parts { burst, at, owed, rest, .. } = self.parts();
-        let head = head(self.quota().rate());
+        let head = head(self.quota());
+        if self.quota().is_window {
+            let counters: Vec<_> = self.counters().map(|number| number.to_string()).collect();
+            return format!(r#"{head}"at_us":{at},"counters":[{}]}}"#, counters.join(","));
+        }
         format!(r#"{head}"burst":{burst},"at_us":{at},"owed_us":{owed},"rest":{rest}}}"#)
     }
 
@@ -34,9 +44,14 @@ impl Meter {
     #[must_use]
     pub fn parse(written: &[u8]) -> Option<Self> {
         let text = std::str::from_utf8(written).ok()?.strip_prefix(r#"{"leasehold":""#)?;
-        let text = &mut text.strip_prefix(KIND)?.strip_prefix('"')?;
+        let (kind, mut rest) = text.split_once('"')?;
+        let text = &mut rest;
         let permits = number(text, r#","permits":"#)?;
         let period = number(text, r#","period_ns":"#)?;
+        if kind != BUCKET_KIND {
+            let rate = Rate::new(permits, Duration::from_nanos(period)).ok()?;
+            return parse_window(rate, text).filter(|_| kind == WINDOW_KIND);
+        }
         let burst = number(text, r#","burst":"#)?;
         let (at, owed, rest, end) = if let Some(at) = number::<u64>(text, r#","at_ns":"#) {
             let debt: u128 = number(text, r#","debt":""#)?;
@@ -52,6 +67,16 @@ impl Meter {
         let parts = Parts { permits, period, burst, at, owed, rest };
         if *text == end { Self::from_parts(parts) } else { None }
     }
+}
+
+fn parse_window(rate: Rate, text: &mut &str) -> Option<Meter> {
+    let at = number(text, r#","at_us":"#)?;
+    *text = text.strip_prefix(r#","counters":["#)?;
+    let mut counters = Vec::new();
+    while *text != "]}" {
+        counters.push(number(text, if counters.is_empty() { "" } else { "," })?);
+    }
+    Meter::from_counters(rate, at, &counters)
 }
 
 /// Consumes `name` and the digits after it from the start of `text`.

@@ -3,7 +3,7 @@
 //!
 //! Small calls take each permit as soon as it accrues, so a large call might never find enough at
 //! once. An overtaken waiter therefore *reserves* its permits by adding them to the debt, beyond
-//! the burst. Other clients then simply find no permits, without needing to know about
+//! the limit. Other clients then simply find no permits, without needing to know about
 //! reservations. The waiter spends its permits when the meter would have issued them, so the rate
 //! is preserved.
 //!

@@ -293,9 +293,12 @@ function record(fields, { runs = [], holds = [] }) {
     }));
     return [make("h2", {}, "Leader changes"), table("Leader changes", heads, rows)].flat();
   }
-  if (format === "limiter/1" && "at_us" in fields) {
-    const { permits, period_ns: period, burst, at_us: at, owed_us: owed } = fields;
-    const left = Math.max(0, Math.floor(burst - owed * 1_000 * permits / period));
+  if (["limiter/1", "limiter/2"].includes(format) && "at_us" in fields) {
+    const { permits, period_ns: period, burst = permits, at_us: at, owed_us: owed, counters } = fields;
+    // In a sliding window, every second number is a count of permits.
+    const used = counters?.reduce((sum, number, index) => sum + number * (index % 2), 0) ??
+      owed * 1_000 * permits / period;
+    const left = Math.max(0, Math.floor(burst - used));
     return [make("h2", {}, "Rate limit"), make("p", {}, `${permits} per ${period / 1e9} s. `,
       `At the last request, ${left} of ${burst} permits were left: `, time(at / 1_000))];
   }

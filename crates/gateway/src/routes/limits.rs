@@ -35,13 +35,13 @@ const MAX_LISTED: usize = 200;
     params(Name),
     responses(
         (status = 200, description = "The permits were taken", body = Decision, headers(
-            ("RateLimit-Limit" = u64, description = "The burst size"),
+            ("RateLimit-Limit" = u64, description = "The most permits that can be taken at once"),
             ("RateLimit-Remaining" = u64, description = "How many permits are available now"),
             ("RateLimit-Reset" = u64, description = "Seconds until all permits are refilled")
         )),
         (status = 429, description = "Not enough permits. See `decision`", headers(
             ("Retry-After" = u64, description = "Seconds until enough permits may be available"),
-            ("RateLimit-Limit" = u64, description = "The burst size"),
+            ("RateLimit-Limit" = u64, description = "The most permits that can be taken at once"),
             ("RateLimit-Remaining" = u64, description = "How many permits are available now"),
             ("RateLimit-Reset" = u64, description = "Seconds until all permits are refilled")
         )),
@@ -151,7 +151,7 @@ pub(crate) struct UsedRate {
     key: String,
     /// Permits per period, such as `100/s`.
     rate: String,
-    /// The burst size.
+    /// The most permits that can be taken at once.
     #[schema(value_type = u64)]
     limit: u32,
     /// How many permits are available now.
@@ -180,12 +180,12 @@ pub(crate) async fn list(
     counted.retain(|((key, _), _)| caller.can(Verb::Read, key.as_str()));
     // Keep the order stable when a key has several rates.
     counted.sort_by_cached_key(|((key, quota), _)| {
-        (key.clone(), quota.rate().to_string(), quota.burst())
+        (key.clone(), quota.rate().to_string(), quota.burst(), quota.is_window())
     });
     let found = counted.len();
     let limiter = |((key, quota), counts): (RateName, PermitCounts)| -> leasehold::Result<_> {
         let limiter = gateway.client.limiter(key, quota.rate(), Away::Closed)?;
-        Ok((limiter.burst(quota.burst())?, counts))
+        Ok((if quota.is_window() { limiter } else { limiter.burst(quota.burst())? }, counts))
     };
     let shown: leasehold::Result<Vec<_>> =
         counted.into_iter().take(MAX_LISTED).map(limiter).collect();

@@ -42,6 +42,14 @@ pub enum Away {
     Closed,
 }
 
+impl Away {
+    /// The policy for a transient `error`. A rejected login is retried during a rotation, but never
+    /// fails open.
+    pub(super) fn after(self, error: &Error) -> Self {
+        if error.is_rejected_login() { Self::Closed } else { self }
+    }
+}
+
 pub(super) struct Callers {
     pub(super) store: Arc<dyn Store>,
     pub(super) gate: Gate,
@@ -94,7 +102,7 @@ pub(super) enum NextStep {
     SendRequest,
     WaitUntil(Moment),
     /// Return a cancelled caller's reserved permits.
-    Refund(Reservation),
+    Refund(Box<Reservation>),
     End,
 }
 
@@ -133,7 +141,9 @@ impl Callers {
     pub(super) fn note_response<T>(&self, response: &Result<T>) {
         let mut state = self.state.lock();
         let error = response.as_ref().err();
-        state.rejection = error.filter(|error| error.kind() == ErrorKind::Denied).cloned();
+        state.rejection = error
+            .filter(|error| error.kind() == ErrorKind::Denied || error.is_rejected_login())
+            .cloned();
         if state.rejection.is_some() {
             state.outage = None;
         }
@@ -210,15 +220,15 @@ impl Callers {
             && let Some(reservation) = state.turn.end()
             && away.is_none()
         {
-            return NextStep::Refund(reservation);
+            return NextStep::Refund(Box::new(reservation));
         }
         state.refund_waiters.clear();
         let Some(first) = state.queue.front() else {
             state.served = false;
             return NextStep::End;
         };
-        if let Some((_, until)) = away {
-            let permits = state.queue.iter().find(|caller| caller.away == Away::Open);
+        if let Some((error, until)) = away {
+            let permits = state.queue.iter().find(|caller| caller.away.after(&error) == Away::Open);
             let alone = permits.map(|caller| now + state.alone.wait_for(caller.permits));
             return NextStep::WaitUntil(alone.map_or(until, |alone| alone.min(until)));
         }
@@ -239,18 +249,18 @@ impl Callers {
     }
 
     /// Distributes the permits from an exchange that started at `began`.
-    pub(super) fn settle(&self, began: Moment, drawn: Drawn) {
+    pub(super) fn settle(&self, began: Moment, drawn: &Drawn) {
         let now = clock::now();
         let mut state = self.state.lock();
         let state = &mut *state;
         state.clear_outage();
-        let Drawn { meter, taken, .. } = drawn;
+        let Drawn { meter, taken, .. } = *drawn;
         if taken > 0 {
             state.crowd.won();
         } else if state.expects_permits && !state.queue.is_empty() {
             state.crowd.lost(now);
         }
-        let earned = state.turn.answered(now, drawn, self.store.guarantees().clock_uncertainty);
+        let earned = state.turn.answered(now, *drawn, self.store.guarantees().clock_uncertainty);
         let others_reserved = state.turn.reserved() == 0 && !meter.wait_for(0).is_zero();
         state.recheck_at = others_reserved.then(|| now + REFUND_POLL_INTERVAL);
         let mut left = state.batch.arrive(now, began, meter, earned);
@@ -419,7 +429,7 @@ impl LimiterState {
         if !is_outage(error) {
             return Some(Err(error.clone()));
         }
-        match caller.away {
+        match caller.away.after(error) {
             Away::Closed => (!caller.waits).then(|| Err(error.clone())),
             Away::Open => {
                 self.alone = self.alone.drained_to(now.as_nanos());

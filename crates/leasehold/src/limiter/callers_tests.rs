@@ -30,7 +30,7 @@ fn bring(callers: &Callers, taken: u32) {
     let mut meter = Meter::new(callers.quota, 0);
     meter.take(10);
     let drawn = Drawn { meter, taken, burst: None };
-    callers.settle(clock::now(), drawn);
+    callers.settle(clock::now(), &drawn);
 }
 
 fn allowed(mut outcome: Outcome) -> Option<bool> {

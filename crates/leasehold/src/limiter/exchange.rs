@@ -1,15 +1,15 @@
 //! A rate limiter's store requests, and the task that makes them for the calls queued in
 //! `callers.rs`.
 //!
-//! The store keeps a *meter* that all clients share. Taking permits adds to its debt, which drains
-//! at the limiter's rate. An *exchange* reads the debt and writes the new one, atomically if the
+//! The store keeps a *meter* that all clients share. Taking permits adds to its debt, which is paid
+//! off over time. An *exchange* reads the debt and writes the new one, atomically if the
 //! store supports it.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold_core::rate::{ANSWER, Booking, Drawn, KIND, Meter, Now, Order, Reservation, Taken};
-use leasehold_core::{Decision, Moment, Provided, Quota, Rate, Record, Version};
+use leasehold_core::rate::{ANSWER, Booking, Drawn, KINDS, Meter, Now, Order, Reservation, Taken};
+use leasehold_core::{Decision, Moment, Provided, Quota, Record, Version};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 use tokio::sync::oneshot;
@@ -108,7 +108,7 @@ pub(super) async fn peek(callers: &Arc<Callers>, away: Away) -> Result<Decision>
     let mut state = callers.state.lock();
     let (meter, stock, alone) = match seen {
         Ok(meter) => (meter, state.batch.stock(now), false),
-        Err(error) if is_outage(&error) && away == Away::Open => {
+        Err(error) if is_outage(&error) && away.after(&error) == Away::Open => {
             state.alone = state.alone.drained_to(now.as_nanos());
             (state.alone, 0, true)
         }
@@ -152,7 +152,7 @@ async fn serve(mut guard: ServeGuard) {
                 callers.state.lock().batch.forget();
             }
             NextStep::SendRequest => match run_exchange(&callers).await {
-                Ok(Some((began, drawn))) => callers.settle(began, drawn),
+                Ok(Some((began, drawn))) => callers.settle(began, &drawn),
                 Ok(None) => callers.yield_to_others(),
                 Err(error) => callers.fail(&error),
             },
@@ -257,6 +257,7 @@ async fn with_timeout<T: Send + 'static>(
 
 /// Takes the planned permits atomically or by compare-and-set. Returns `None` on a conflict.
 async fn take(callers: &Callers, order: Order) -> Result<Option<Drawn>> {
+    let order = order.spent_within(callers.store.guarantees().clock_resolution);
     if let Taken::Drawn(drawn) = callers.store.take(&callers.key, &order).await? {
         if let Some(burst) = drawn.burst {
             callers.check_quota_conflict(order.quota().rate(), burst);
@@ -277,7 +278,7 @@ async fn reserve(callers: &Callers, booking: Booking, contended: bool) -> Result
         return Ok(None);
     }
     let (meter, _) = Meter::opened(callers.quota, written, now);
-    let order = booking.order(&meter);
+    let order = booking.order(&meter).spent_within(callers.store.guarantees().clock_resolution);
     if contended
         && booking.may_insist(&meter)
         && let Taken::Drawn(drawn) = callers.store.take(&callers.key, &order).await?
@@ -288,7 +289,7 @@ async fn reserve(callers: &Callers, booking: Booking, contended: bool) -> Result
     Ok(write(callers, version, record).await?.then_some(drawn))
 }
 
-async fn refund(callers: Arc<Callers>, reservation: Reservation) -> Result<bool> {
+async fn refund(callers: Arc<Callers>, reservation: Box<Reservation>) -> Result<bool> {
     let (version, written, _) = read(&callers).await?;
     write(&callers, version, written.and_then(|meter| reservation.refund(meter))).await
 }
@@ -314,24 +315,28 @@ async fn read(callers: &Callers) -> Result<(Option<Version>, Option<Meter>, Now)
     }
     let meter = Meter::parse(&written.value).ok_or_else(|| {
         let damaged = || (ErrorKind::Corrupt, "it is corrupt".to_owned());
-        let other = records::parse::<serde_json::Value>(&written.value, KIND).err();
-        let (kind, detail) = other.unwrap_or_else(damaged);
+        let [bucket, window] =
+            KINDS.map(|it| records::parse::<serde_json::Value>(&written.value, it).err());
+        let (kind, detail) = bucket.and(window).unwrap_or_else(damaged);
         Error::new(kind, ATTEMPT, format!("the key has an incompatible record: {detail}"))
     })?;
-    let meter = normalize_rate(meter, callers.quota.rate());
+    let meter = normalize_rate(&meter, callers.quota);
     callers.check_quota_conflict(meter.quota().rate(), meter.quota().burst());
     Ok((version, Some(meter), now))
 }
 
-/// Converts the meter to `ours` if the rates are equivalent, like `600/min` and `10/s`.
-fn normalize_rate(meter: Meter, ours: Rate) -> Meter {
-    let theirs = meter.quota().rate();
+/// Converts a bucket to our rate if the two are equivalent, like `600/min` and `10/s`.
+fn normalize_rate(meter: &Meter, ours: Quota) -> Meter {
+    if ours.is_window() || meter.quota().is_window() {
+        return *meter;
+    }
+    let (ours, theirs) = (ours.rate(), meter.quota().rate());
     let is_equal = u128::from(ours.permits()) * theirs.period().as_nanos()
         == u128::from(theirs.permits()) * ours.period().as_nanos();
     match Quota::new(ours, meter.quota().burst()) {
         // A time of zero leaves the meter's timestamp unchanged, so only the rate is converted.
-        Ok(quota) if is_equal => Meter::opened(quota, Some(meter), Now::Own(Duration::ZERO)).0,
-        _ => meter,
+        Ok(quota) if is_equal => Meter::opened(quota, Some(*meter), Now::Own(Duration::ZERO)).0,
+        _ => *meter,
     }
 }
 

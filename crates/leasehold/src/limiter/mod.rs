@@ -55,12 +55,13 @@ impl Limiter {
     ) -> Result<Self> {
         records::ensure_records(store, "limit", &key)?;
         records::ensure_not_internal(store, "limit", &key)?;
-        let shared = limiters.share(store, key, rate, rate.permits())?;
+        let shared = limiters.share(store, key, Quota::per_period(rate));
         Ok(Self { shared, limiters: Arc::clone(limiters), away })
     }
 
-    /// Sets how many permits can be taken at once after an idle period. The default is one period's
-    /// worth.
+    /// Makes this a token bucket, which holds `burst` permits and refills evenly at the rate. One
+    /// period can then admit the rate plus the burst. By default, no period admits more than the
+    /// rate.
     ///
     /// # Errors
     ///
@@ -68,7 +69,10 @@ impl Limiter {
     /// takes longer than [`Quota::MAX_REFILL`] to refill.
     pub fn burst(self, burst: u32) -> Result<Self> {
         let Callers { store, key, quota, .. } = &*self.shared;
-        let shared = self.limiters.share(store, key.clone(), quota.rate(), burst)?;
+        let quota = Quota::new(quota.rate(), burst).map_err(|error| {
+            Error::new(ErrorKind::Invalid, "limit", error.to_string()).at(store).about(key)
+        })?;
+        let shared = self.limiters.share(store, key.clone(), quota);
         Ok(Self { shared, ..self })
     }
 
@@ -109,14 +113,14 @@ impl Limiter {
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped after the permits are granted, other callers in this process can
-    /// use them for the rest of their [`WINDOW`]. They may be lost, but are never granted twice.
+    /// If the future is dropped after the permits are granted, other callers in this process may
+    /// get them, within at most [`WINDOW`]. They may be lost, but are never granted twice.
     ///
     /// # Errors
     ///
     /// A denial is not an error, so check `allowed` in the [`Decision`].
     ///
-    /// - [`ErrorKind::Invalid`] if `permits` is zero or exceeds the burst, or if the key's record
+    /// - [`ErrorKind::Invalid`] if `permits` is zero or exceeds the [limit](Quota::burst), or if the key's record
     ///   is not a rate limiter.
     /// - The store's error, except during an outage if the limiter [fails open](Away::Open). If the
     ///   outcome is unknown, the permits are treated as taken.
@@ -242,6 +246,12 @@ impl Limiter {
         }
         let detail = if permits == 0 {
             "cannot take 0 permits. Request at least 1".to_owned()
+        } else if self.quota().is_window() {
+            format!(
+                "{permits} permits exceed the rate of {}, so they can never be available at once. \
+                 Set a `burst` of at least {permits}",
+                self.quota().rate()
+            )
         } else {
             format!(
                 "{permits} permits exceed the burst of {burst}, so they can never be available at \
@@ -278,19 +288,10 @@ impl Limiters {
         }
     }
 
-    fn share(
-        &self,
-        store: &Arc<dyn Store>,
-        key: Key,
-        rate: Rate,
-        burst: u32,
-    ) -> Result<Arc<Callers>> {
-        let quota = Quota::new(rate, burst).map_err(|error| {
-            Error::new(ErrorKind::Invalid, "limit", error.to_string()).at(store).about(&key)
-        })?;
+    fn share(&self, store: &Arc<dyn Store>, key: Key, quota: Quota) -> Arc<Callers> {
         let mut known = self.known.lock();
         if let Some(shared) = known.get(&(key.clone(), quota)).and_then(Weak::upgrade) {
-            return Ok(shared);
+            return shared;
         }
         // Only prune when the map is full, because a scan per new key would be too slow.
         if known.len() == known.capacity() {
@@ -300,7 +301,7 @@ impl Limiters {
         callers.gate = self.gates.get(store.shard_of(&key)).cloned().unwrap_or_default();
         let shared = Arc::new(callers);
         known.insert((key, quota), Arc::downgrade(&shared));
-        Ok(shared)
+        shared
     }
 }
 

@@ -75,11 +75,24 @@ BEGIN
         ORDER BY sweep_at LIMIT few FOR UPDATE SKIP LOCKED));
 END $$;
 
--- Takes permits from the meter in a record. Mirrors Order::fill in leasehold-core, with exact
+-- Returns how many permits to take if `available` are available. Mirrors Order::pick in
+-- leasehold-core. `offers` has five numbers per offer (take, step, room, stride, more), ordered by
+-- room.
+CREATE OR REPLACE FUNCTION leasehold.pick_offer(offers bigint[], available bigint) RETURNS bigint
+LANGUAGE plpgsql IMMUTABLE SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    FOR i IN REVERSE coalesce(array_length(offers, 1), 0) - 4..1 BY 5 LOOP
+        IF offers[i + 2] <= available THEN
+            RETURN offers[i]
+                + least((available - offers[i + 2]) / offers[i + 3], offers[i + 4]) * offers[i + 1];
+        END IF;
+    END LOOP;
+    RETURN 0;
+END $$;
+
+-- Takes permits from the token bucket in a record. Mirrors Order::fill in leasehold-core, with exact
 -- (numeric) arithmetic for every rate. If the record has a different rate or other data, `taken` is
 -- NULL and nothing changes.
---
--- `offers` has five numbers per offer (take, step, room, stride, more), ordered by room.
 CREATE OR REPLACE FUNCTION leasehold.take_permits(
     the_key text, head bytea, burst bigint, per_us bigint, each bigint, each_rest bigint,
     most bigint, offers bigint[],
@@ -94,7 +107,6 @@ DECLARE
     micros bigint;
     set_back boolean;
     body text;
-    i integer;
 BEGIN
     -- Most requests are rejected, so the first read takes no lock. leasehold.write locks the key
     -- and only writes if the version is unchanged. Otherwise the next iteration rereads under that
@@ -129,14 +141,7 @@ BEGIN
             at_us := greatest(at_us, micros);
         END IF;
         available := div(greatest(0, burst * cost - debt), cost);
-        taken := 0;
-        FOR i IN REVERSE coalesce(array_length(offers, 1), 0) - 4..1 BY 5 LOOP
-            IF offers[i + 2] <= available THEN
-                taken := offers[i]
-                    + least((available - offers[i + 2]) / offers[i + 3], offers[i + 4]) * offers[i + 1];
-                EXIT;
-            END IF;
-        END LOOP;
+        taken := leasehold.pick_offer(offers, available);
         debt := debt + taken * cost;
         owed_us := div(debt, per_us);
         rest := debt - owed_us::numeric * per_us;
@@ -147,6 +152,102 @@ BEGIN
         -- Keep the record past the time when the debt is paid off, in case the clocks drift.
         IF leasehold.write(the_key, head || convert_to(body, 'UTF8'),
             (owed_us + 1) * 11 / 10 + 1000001, last.version, NULL, NULL)
+        THEN
+            RETURN;
+        END IF;
+    END LOOP;
+    taken := NULL;
+END $$;
+
+-- Like leasehold.take_permits, for a sliding window. Mirrors Window in leasehold-core. `counters`
+-- has each counter's remaining microseconds, followed by its permits.
+CREATE OR REPLACE FUNCTION leasehold.take_from_window(
+    the_key text, head bytea, the_limit bigint, counts_for bigint, max_counters bigint, most bigint,
+    offers bigint[], OUT taken bigint, OUT at_us bigint, OUT counters bigint[]
+) LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    last record;
+    fields text[];
+    stored bigint[];
+    micros bigint;
+    elapsed bigint;
+    set_back boolean;
+    used bigint;
+    wait bigint;
+    best integer;
+    n integer;
+BEGIN
+    FOR look IN 1..3 LOOP
+        SELECT r.value, r.version INTO last FROM leasehold.records r
+            WHERE r.key = the_key COLLATE "C" AND r.kept_until > clock_timestamp();
+        micros := extract(epoch FROM clock_timestamp()) * 1000000;
+        at_us := micros;
+        counters := '{}';
+        used := 0;
+        set_back := false;
+        taken := NULL;
+        IF octet_length(last.value) > 0 THEN
+            IF substr(last.value, 1, octet_length(head)) <> head THEN
+                RETURN;
+            END IF;
+            fields := string_to_array(encode(substr(last.value, octet_length(head) + 1), 'escape'), '[');
+            IF cardinality(fields) <> 2 OR fields[1] !~ '^"at_us":[0-9]{1,16},"counters":$'
+                OR fields[2] !~ '^(?:[0-9]{1,15}(?:,[0-9]{1,15})*)?]}$'
+            THEN
+                RETURN;
+            END IF;
+            stored := string_to_array(left(fields[2], -2), ',')::bigint[];
+            IF cardinality(stored) % 2 = 1 OR cardinality(stored) > 2 * max_counters THEN
+                RETURN;
+            END IF;
+            at_us := split_part(substr(fields[1], 9), ',', 1)::bigint;
+            set_back := micros + 1000000 < at_us;
+            IF set_back THEN
+                at_us := micros;
+            END IF;
+            elapsed := greatest(0, micros - at_us);
+            at_us := greatest(at_us, micros);
+            FOR i IN 1..cardinality(stored) BY 2 LOOP
+                IF stored[i] <= stored[i - 2] OR stored[i] > most OR stored[i + 1] NOT BETWEEN 1 AND 4294967295 THEN
+                    RETURN;
+                ELSIF stored[i] > elapsed THEN
+                    counters := counters || ARRAY[stored[i] - elapsed, stored[i + 1]];
+                    used := used + stored[i + 1];
+                END IF;
+            END LOOP;
+        END IF;
+        taken := leasehold.pick_offer(offers, greatest(0, the_limit - used));
+        n := cardinality(counters);
+        IF taken > 0 THEN
+            IF n = 2 * max_counters THEN
+                best := 3;
+                FOR i IN 5..n - 3 BY 2 LOOP
+                    IF counters[i + 2] - counters[i - 2] < counters[best + 2] - counters[best - 2] THEN
+                        best := i;
+                    END IF;
+                END LOOP;
+                counters[best + 3] := counters[best + 3] + counters[best + 1];
+                counters := counters[1:best - 1] || counters[best + 2:n];
+                n := n - 2;
+            END IF;
+            -- Reserved permits only accrue once enough counters have ended.
+            wait := 0;
+            FOR i IN 1..n BY 2 LOOP
+                EXIT WHEN used + taken <= the_limit;
+                used := used - counters[i + 1];
+                wait := counters[i];
+            END LOOP;
+            IF n = 0 OR wait + counts_for > counters[n - 1] THEN
+                counters := counters || ARRAY[wait + counts_for, 0];
+                n := n + 2;
+            END IF;
+            counters[n] := counters[n] + taken;
+        ELSIF NOT set_back THEN
+            RETURN;
+        END IF;
+        IF leasehold.write(the_key,
+            head || convert_to(format('"at_us":%s,"counters":[%s]}', at_us, array_to_string(counters, ',')), 'UTF8'),
+            coalesce(counters[n - 1], 0) * 11 / 10 + 1000001, last.version, NULL, NULL)
         THEN
             RETURN;
         END IF;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use leasehold_core::rate::Numbers;
+use leasehold_core::rate::{COUNTERS, Meter, Numbers, WindowNumbers};
 use leasehold_core::waiter::LEASE;
 use leasehold_core::{
     Claim, ClaimId, Fences, Importance, Key, Left, LineHead, Order, Provided, Reading, Record,
@@ -232,7 +232,9 @@ impl Redis {
     pub(super) async fn send_take(&self, key: &Key, order: &Order) -> Result<Taken, Failure> {
         let (names, arguments) = (keys::names_of_record(key), take_arguments(order));
         let response = self.servers.request(key.as_str(), async |route| {
-            let take = (&*scripts::TAKE, &names[..], &arguments[..]);
+            let script =
+                if order.quota().is_window() { &scripts::TAKE_WINDOW } else { &scripts::TAKE };
+            let take = (&**script, &names[..], &arguments[..]);
             let read = |value| answers::taken(value, order);
             route.run_confirmed(Confirm::Nothing, take, read, |(_, written)| *written).await
         });
@@ -408,16 +410,12 @@ fn retention_millis(record: &Record) -> String {
 }
 
 fn take_arguments(order: &Order) -> Vec<String> {
-    let Numbers { burst, per_us, each, each_rest, full, full_rest } = order.numbers();
-    let numbers = [
-        burst.into(),
-        per_us,
-        each,
-        each_rest,
-        full,
-        full_rest,
-        leasehold_core::rate::Meter::MOST_OWED_US,
-    ];
+    let numbers = if let Some(WindowNumbers { limit, counts_for }) = order.window_numbers() {
+        vec![limit.into(), counts_for, COUNTERS as u64, Meter::MOST_OWED_US]
+    } else {
+        let Numbers { burst, per_us, each, each_rest, full, full_rest } = order.numbers();
+        vec![burst.into(), per_us, each, each_rest, full, full_rest, Meter::MOST_OWED_US]
+    };
     let offers = order.offers().iter().flat_map(|offer| {
         [offer.take, offer.step, offer.room, offer.stride, offer.more].map(u64::from)
     });

@@ -212,7 +212,10 @@ impl Caller {
         permits: u32,
         wait: Duration,
     ) -> Result<bool, Problem> {
-        let fields = json!({ "rate": quota.rate(), "burst": quota.burst, "permits": permits });
+        let mut fields = json!({ "rate": quota.rate(), "permits": permits });
+        if !quota.is_window {
+            fields["burst"] = quota.burst.into();
+        }
         let sent = clock::now();
         let allowed = self.with_timeout(wait, self.frontend.take(key, fields, wait)).await?;
         if allowed {

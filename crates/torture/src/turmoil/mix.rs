@@ -21,6 +21,8 @@ pub(crate) struct Quota {
     /// The time to earn one permit.
     pub(super) interval: Duration,
     pub(super) burst: u32,
+    /// Whether requests omit the burst. At most `burst` permits then fit in any period.
+    pub(super) is_window: bool,
 }
 
 impl Quota {
@@ -28,15 +30,29 @@ impl Quota {
     pub(super) const SMALL: Self = Self {
         interval: Duration::from_millis(1000 / PERMITS_PER_SECOND as u64),
         burst: 2 * PERMITS_PER_SECOND,
+        is_window: false,
     };
     /// Refills in ten minutes. A waiter for the full burst is never served, and must not block
     /// others after it is gone.
     pub(super) const LARGE: Self = Self { burst: 600 * PERMITS_PER_SECOND, ..Self::SMALL };
     /// Too slow to earn a permit within the limiter's allowed lag, so the bound is exact.
-    pub(super) const SLOW: Self = Self { interval: Duration::from_mins(1), burst: 10 };
+    pub(super) const SLOW: Self =
+        Self { interval: Duration::from_mins(1), burst: 10, is_window: false };
+    /// Has a period that is much longer than the allowed lag, so a refill within it is detected.
+    pub(super) const WINDOW: Self =
+        Self { interval: Duration::from_secs(1), burst: 20, is_window: true };
+
+    /// Returns the most permits that the limit may grant within `time`.
+    pub(super) fn most_within(self, time: Duration) -> u128 {
+        let (earned, burst) = (time.as_nanos() / self.interval.as_nanos(), u128::from(self.burst));
+        burst + if self.is_window { earned / burst * burst } else { earned + 1 }
+    }
 
     /// Formats the rate for a request.
     pub(super) fn rate(self) -> String {
+        if self.is_window {
+            return format!("{}/{}ms", self.burst, (self.interval * self.burst).as_millis());
+        }
         format!("{}/h", Duration::from_hours(1).as_millis() / self.interval.as_millis())
     }
 }

@@ -188,8 +188,7 @@ impl KeyHistory<'_> {
                 total += u128::from(*permits);
                 let window = Span { from: first.from, to: span.to };
                 let time = window.to.since(window.from);
-                let earned = (time + lag).as_nanos() / quota.interval.as_nanos();
-                if total <= earned + u128::from(quota.burst) + 1 {
+                if total <= quota.most_within(time + lag) {
                     continue;
                 }
                 if self.was_disturbed(window, window) {

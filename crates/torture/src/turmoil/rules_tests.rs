@@ -134,6 +134,14 @@ fn only_a_disturbance_excuses_what_a_probe_found() {
 }
 
 #[test]
+fn a_limit_without_a_burst_must_wait_for_a_whole_period() {
+    let take =
+        |second, permits| (second, second, Event::Permitted { permits, quota: Quota::WINDOW });
+    check(&history(&[], vec![take(0, 20), take(20, 20)]), STRICT).unwrap();
+    rejected(&history(&[], vec![take(0, 20), take(10, 1)]), "a rate limit was exceeded");
+}
+
+#[test]
 fn idle_time_does_not_add_to_the_burst() {
     let quota = Quota { burst: 100, ..Quota::SMALL };
     let burst = |second| (second, second, Event::Permitted { permits: 100, quota });

@@ -182,7 +182,8 @@ impl Workload {
         let (small, large) = ((small.as_str(), Quota::SMALL), (large.as_str(), Quota::LARGE));
         // The outcomes are in the history. The first request empties the large bucket.
         let _ = caller.take(large, Quota::LARGE.burst * 99 / 100, Duration::ZERO).await;
-        for limit in [small, large, small] {
+        let window = format!("rate/{}/window", self.run);
+        for limit in [small, large, (window.as_str(), Quota::WINDOW), small] {
             let _ = caller.take(limit, 1 + caller.random_below(3), Duration::ZERO).await;
         }
         let (limit, permits) = match caller.random_below(4) {

@@ -7,7 +7,7 @@ use leasehold::limiter::ANSWER;
 use leasehold::store::Store;
 use leasehold::{Away, Error, Limiter, Moment, Quota, clock};
 use leasehold_core::backoff::Random;
-use leasehold_core::rate::{Meter, Order, Parts, Taken};
+use leasehold_core::rate::{COUNTERS, Meter, Order, Parts, Taken};
 use leasehold_core::{Key, Provided, Record};
 use tokio_util::sync::CancellationToken;
 
@@ -46,6 +46,13 @@ pub(crate) async fn a_store_takes_in_one_step_what_the_core_would(bench: &dyn Be
         let other = Quota::new("13/s".parse().expect("a rate"), 5).expect("a quota");
         let taken = store.take(&on, &Order::new(other, [1], 0).0).await.expect("answers");
         assert_eq!(taken, Taken::Apart);
+        // The same applies to a sliding window, as long as the record is a bucket.
+        let window = Quota::per_period(quota.rate());
+        let taken = store.take(&on, &Order::new(window, [1], 0).0).await.expect("answers");
+        assert_eq!(taken, Taken::Apart);
+        for round in 0..24 {
+            compare_one_step(&*store, &on, window, round, &mut random).await;
+        }
     }
 }
 
@@ -75,7 +82,18 @@ async fn compare_one_step(
     let (permits, burst) = (rate.permits(), quota.burst());
     let period = u64::try_from(rate.period().as_nanos()).expect("fits");
     let parts = Parts { permits, period, burst, at, owed, rest };
-    let text = Meter::from_parts(parts).expect("sound").text();
+    let meter = if quota.is_window() {
+        // Some counters end before the step, and the others may fill the window or exceed it.
+        let (mut left, mut counters) = (0, Vec::new());
+        for _ in 0..[0, 2, COUNTERS - 1, COUNTERS, COUNTERS][round as usize % 5] {
+            left += 1 + below(period / 30_000) + 50_000 * below(2);
+            counters.extend([left, 1 + below(u64::from(permits) / 20)]);
+        }
+        Meter::from_counters(rate, at, &counters)
+    } else {
+        Meter::from_parts(parts)
+    };
+    let text = meter.expect("sound").text();
     let record = Record::new(text.as_bytes(), Duration::from_hours(1)).expect("a record");
     let provided = Provided::Unchanged(reading.written.map(|written| written.version));
     assert!(store.write(on, provided, &record).await.expect("answers"));
@@ -85,6 +103,9 @@ async fn compare_one_step(
     let (order, _) = Order::new(quota, queue, 0);
     let [calls, each] = [below(u64::from(burst)), 1 + below(100)].map(u32::try_from);
     let order = order.ahead(calls.expect("small"), each.expect("small"));
+    let order =
+        if round % 7 == 6 && quota.is_window() { Order::reserving(quota, burst) } else { order };
+    let order = order.spent_within(Duration::from_nanos(below(2) * 62_500_001));
     let taken = store.take(on, &order).await.expect("answers");
     let Taken::Drawn(drawn) = taken else { panic!("{text} {order:?}: {taken:?}") };
     let now = Duration::from_micros(drawn.meter.parts().at);

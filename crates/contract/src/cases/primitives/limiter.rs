@@ -109,6 +109,29 @@ pub(super) fn assert_within(
 
 pub(crate) async fn limiters_share_one_limit_exactly_at_low_demand(bench: &dyn Bench) {
     play(bench, |bench, on| one_limit_is_shared(bench, on).boxed()).await;
+    play(bench, |bench, on| one_window_is_shared(bench, format!("{on}/window")).boxed()).await;
+}
+
+/// Without a burst, permits return after a whole period. Those of a bucket are carried over.
+async fn one_window_is_shared(bench: &dyn Bench, on: String) -> Result<()> {
+    let clients = [another(bench), another(bench)];
+    assert!(allowed(&limiter(&clients[0], &on, "6/h", 6, Away::Closed), 2).await?);
+    let windows =
+        clients.each_ref().map(|it| it.limiter(&*on, "6/h", Away::Closed).expect("a limiter"));
+    for turn in 0..4_u32 {
+        let decision = windows[turn as usize % 2].try_acquire(1).await?;
+        assert_eq!((decision.allowed, decision.limit, decision.remaining), (true, 6, 3 - turn));
+    }
+    for window in &windows {
+        let denied = window.try_acquire(1).await?;
+        assert!(!denied.allowed && denied.retry_after > Duration::from_mins(55), "{denied:?}");
+    }
+    let short = clients[0].limiter(format!("{on}/short"), "3/300ms", Away::Closed)?;
+    let begun = clock::now();
+    assert!(allowed(&short, 3).await?);
+    soon("the next period", short.acquire(1)).await?;
+    assert!(passed_at_most(&**clients[0].store(), begun) >= Duration::from_millis(290));
+    Ok(())
 }
 
 async fn one_limit_is_shared(bench: &dyn Bench, on: &str) -> Result<()> {
@@ -491,7 +514,7 @@ async fn other_records_are_refused(bench: &dyn Bench, below: &str) -> Result<()>
     for (on, value, kind) in [
         ("none", &b"job 7"[..], ErrorKind::Corrupt),
         ("other", br#"{"leasehold":"election/1"}"#, ErrorKind::Invalid),
-        ("newer", br#"{"leasehold":"limiter/2"}"#, ErrorKind::Corrupt),
+        ("newer", br#"{"leasehold":"limiter/3"}"#, ErrorKind::Corrupt),
         ("damaged", damaged, ErrorKind::Corrupt),
     ] {
         let (store, on) = (bench.handle(), &format!("{below}/{on}"));

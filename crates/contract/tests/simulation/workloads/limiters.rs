@@ -1,6 +1,6 @@
 //! A rate that the fleet shares, and that it wants to exceed: `docs/limiter.md`.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -20,6 +20,8 @@ const PERMITS: u32 = 40;
 pub(super) struct Limiters {
     /// When each permit was asked for and when it was got, in the order of the latter.
     permits: RefCell<Vec<(Duration, Duration)>>,
+    /// Whether the limit is a token bucket instead of a sliding window.
+    has_burst: OnceCell<bool>,
 }
 
 #[async_trait(?Send)]
@@ -27,6 +29,8 @@ impl Workload for Limiters {
     async fn turn(&self, task: &Task) -> Result<()> {
         let rate = format!("{PERMITS}/{}s", task.run.plan.ttl.as_secs());
         let limiter = task.client.limiter(KEY, rate.as_str(), Away::Closed)?;
+        let has_burst = *self.has_burst.get_or_init(|| task.dice.one_in(2));
+        let limiter = if has_burst { limiter.burst(PERMITS)? } else { limiter };
         // Many calls in a row make the client take batches.
         for _ in 0..if task.is_troubled() { task.dice.pick(&[1, 4, 30]) } else { 1 } {
             let asked = task.now().time;
@@ -62,7 +66,13 @@ impl Workload for Limiters {
                 // Each loss of the record gives one more burst.
                 let lost = losses.iter().filter(|at| at.time + lag >= *from && at.time <= *until);
                 let time = until.saturating_sub(*from) + lag;
-                let most = lost.fold(rate * time.as_secs_f64() + burst + 1.0, |sum, _| sum + burst);
+                let earned = rate * time.as_secs_f64();
+                let earned = if self.has_burst.get() == Some(&true) {
+                    earned + 1.0
+                } else {
+                    (earned / burst).floor() * burst
+                };
+                let most = lost.fold(earned + burst, |sum, _| sum + burst);
                 let detail = format_args!("{count} permits from {from:?} to {until:?}");
                 judge.check(Rule::RateIsKept, f64::from(count) <= most, detail);
             }

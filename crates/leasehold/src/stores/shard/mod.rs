@@ -110,6 +110,7 @@ impl Shards {
             common.lapse_delay = common.lapse_delay.max(own.lapse_delay);
             common.brief_quarantine = common.brief_quarantine.max(own.brief_quarantine);
             common.clock_uncertainty = common.clock_uncertainty.max(own.clock_uncertainty);
+            common.clock_resolution = common.clock_resolution.max(own.clock_resolution);
         }
         common
     }

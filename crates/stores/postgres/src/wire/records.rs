@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use leasehold_core::rate::Numbers;
+use leasehold_core::rate::{COUNTERS, Meter, Numbers, WindowNumbers};
 use leasehold_core::{Claim, Key, Order, Provided, Reading, Record, Taken, Version};
 
 use super::failure::{Failure, FailureExt as _};
@@ -80,15 +80,17 @@ impl Wire {
     }
 
     pub(in super::super) async fn take(&self, key: &Key, order: &Order) -> Result<Taken, Failure> {
-        let signed = |number: u64| i64::try_from(number).unwrap_or(i64::MAX);
-        let Numbers { burst, per_us, each, each_rest, .. } = order.numbers();
-        let (head, burst) = (order.head(), i64::from(burst));
-        let [per_us, each, each_rest, max] =
-            [per_us, each, each_rest, leasehold_core::rate::Meter::MOST_OWED_US].map(signed);
         let offers = order.offers().iter().flat_map(|offer| {
             [offer.take, offer.step, offer.room, offer.stride, offer.more].map(i64::from)
         });
         let offers: Vec<i64> = offers.collect();
+        if let Some(numbers) = order.window_numbers() {
+            return self.take_from_window(key, order, numbers, offers).await;
+        }
+        let Numbers { burst, per_us, each, each_rest, .. } = order.numbers();
+        let (head, burst) = (order.head(), i64::from(burst));
+        let [per_us, each, each_rest, max] =
+            [per_us, each, each_rest, Meter::MOST_OWED_US].map(signed);
         let params: [&dyn Param; 8] =
             [&key.as_str(), &head.as_bytes(), &burst, &per_us, &each, &each_rest, &max, &offers];
         let sql = "SELECT taken, at_us, owed_us, rest, before \
@@ -104,4 +106,32 @@ impl Wire {
         let drawn = order.drawn(taken, number(1)?, (number(2)?, number(3)?), found);
         drawn.map(Taken::Drawn).ok_or_else(Failure::invalid_response)
     }
+
+    async fn take_from_window(
+        &self,
+        key: &Key,
+        order: &Order,
+        WindowNumbers { limit, counts_for }: WindowNumbers,
+        offers: Vec<i64>,
+    ) -> Result<Taken, Failure> {
+        let head = order.head();
+        let [limit, counts_for, counters, max] =
+            [limit.into(), counts_for, COUNTERS as u64, Meter::MOST_OWED_US].map(signed);
+        let params: [&dyn Param; 7] =
+            [&key.as_str(), &head.as_bytes(), &limit, &counts_for, &counters, &max, &offers];
+        let sql = "SELECT taken, at_us, counters \
+                   FROM leasehold.take_from_window($1, $2, $3, $4, $5, $6, $7)";
+        let row = self.query_row(key.as_str(), sql, &params).await?;
+        let Some(taken) = get::<Option<i64>>(&row, 0)? else { return Ok(Taken::Apart) };
+        let at = get::<i64>(&row, 1)?.cast_unsigned();
+        let counters: Vec<_> =
+            get::<Vec<i64>>(&row, 2)?.into_iter().map(i64::cast_unsigned).collect();
+        let drawn =
+            taken.try_into().ok().and_then(|taken| order.drawn_window(taken, at, &counters));
+        drawn.map(Taken::Drawn).ok_or_else(Failure::invalid_response)
+    }
+}
+
+fn signed(number: u64) -> i64 {
+    i64::try_from(number).unwrap_or(i64::MAX)
 }

@@ -240,11 +240,16 @@ pub(in super::super) fn taken(value: Value, order: &Order) -> Result<(Taken, boo
     let number = |at: usize| numbers.get(at).and_then(|number| u64::try_from(*number).ok());
     let Some(taken) = number(0) else { return Ok((Taken::Apart, false)) };
     let strange = Failure::strange_answer;
+    let taken = u32::try_from(taken).map_err(|_| strange())?;
+    if order.quota().is_window() {
+        let counters: Option<Vec<_>> = (3..numbers.len()).map(number).collect();
+        let drawn = number(1).zip(counters).and_then(|(at, it)| order.drawn_window(taken, at, &it));
+        return Ok((Taken::Drawn(drawn.ok_or_else(strange)?), number(2) == Some(1)));
+    }
     let burst = number(4).and_then(|burst| u32::try_from(burst).ok());
     let (Some(at), Some(owed), Some(rest)) = (number(1), number(2), number(3)) else {
         return Err(strange());
     };
-    let taken = u32::try_from(taken).map_err(|_| strange())?;
     let drawn = order.drawn(taken, at, (owed, rest), burst).ok_or_else(strange)?;
     Ok((Taken::Drawn(drawn), number(5) == Some(1)))
 }

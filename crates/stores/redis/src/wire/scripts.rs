@@ -95,7 +95,10 @@ pub static WRITE: LazyLock<Script> = lock_script!(; "records/record", "records/w
 pub static SEAL: LazyLock<Script> = lock_script!(; "records/record", "records/seal");
 pub static SEAL_ALONE: LazyLock<Script> = script!("records/seal_alone");
 pub static SEAL_EACH: LazyLock<Script> = script!("records/seal_each");
-pub static TAKE: LazyLock<Script> = script!("common", "records/record", "records/take");
+pub static TAKE: LazyLock<Script> =
+    script!("common", "records/record", "records/pick", "records/take");
+pub static TAKE_WINDOW: LazyLock<Script> =
+    script!("common", "records/record", "records/pick", "records/take_window");
 pub(super) static SWEEP: LazyLock<Script> = lock_script!(; "server/sweep");
 pub(super) static SWEEP_RECORDS: LazyLock<Script> = script!("common", "records/sweep");
 
@@ -115,7 +118,7 @@ pub(super) fn marker(form: Form) -> Source {
     Source::new(format!("return 1 -- leasehold {}", hashes.join(" ")))
 }
 
-pub fn all() -> [&'static Script; 20] {
+pub fn all() -> [&'static Script; 21] {
     [
         &*ENTER,
         &*ENTER_ALL,
@@ -135,6 +138,7 @@ pub fn all() -> [&'static Script; 20] {
         &*SEAL_ALONE,
         &*SEAL_EACH,
         &*TAKE,
+        &*TAKE_WINDOW,
         &*SWEEP,
         &*SWEEP_RECORDS,
     ]

@@ -39,7 +39,7 @@ public final class RateLimiter {
         this.request = request;
     }
 
-    /** Returns a limiter that allows this many permits at once after an idle period. Default: one period's permits. */
+    /** Returns a limiter that is a token bucket of this size. By default, no period admits more than the rate. */
     public RateLimiter burst(int permits) {
         return new RateLimiter(connection, request.with("burst", permits));
     }

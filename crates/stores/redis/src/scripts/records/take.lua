@@ -1,8 +1,7 @@
--- Takes permits from the meter in the record R. Mirrors Order::fill in leasehold-core.
+-- Takes permits from the token bucket in the record R. Mirrors Order::fill in leasehold-core.
 -- KEYS: R and V as in record.lua.
 -- ARGV: the record's prefix; the burst; the parts per microsecond; the microseconds and parts of
---   one permit and of a burst; the maximum debt in microseconds; then five numbers per offer (take,
---   step, room, stride, more), ordered by room.
+--   one permit and of a burst; the maximum debt in microseconds; then the offers, as in pick.lua.
 -- Returns {taken, the clock in microseconds, the debt in microseconds and parts, the stored burst
 -- or -1, 1 if R was written}, or {-1} if R has a different rate or other data.
 --
@@ -10,7 +9,6 @@
 local HEAD, BURST, PER = ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3])
 local EACH, EACH_REST = tonumber(ARGV[4]), tonumber(ARGV[5])
 local FULL, FULL_REST, MOST = tonumber(ARGV[6]), tonumber(ARGV[7]), tonumber(ARGV[8])
-local FIRST = 9
 
 -- Multiplies one base-1024 digit at a time, so that every product is exact. fmod is exact, whereas
 -- `%` uses a rounded quotient.
@@ -40,17 +38,6 @@ local function available(owed, rest)
   return most
 end
 
-local function pick(permits)
-  for at = #ARGV - 4, FIRST, -5 do
-    local room = tonumber(ARGV[at + 2])
-    if room <= permits then
-      local steps = math.floor((permits - room) / ARGV[at + 3])
-      return ARGV[at] + math.min(steps, tonumber(ARGV[at + 4])) * ARGV[at + 1]
-    end
-  end
-  return 0
-end
-
 now = micros()
 local at, owed, rest, found, set_back = now, 0, 0, -1, false
 local old = redis.call('GET', KEYS[1])
@@ -68,7 +55,7 @@ if bytes ~= '' then
   if elapsed > owed then owed, rest = 0, 0 else owed = owed - elapsed end
   at = math.max(at, now)
 end
-local taken = pick(available(owed, rest))
+local taken = pick(available(owed, rest), 9)
 if taken > 0 then
   local more, more_rest = cost(taken)
   owed, rest = owed + more, rest + more_rest

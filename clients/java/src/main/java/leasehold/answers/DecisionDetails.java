@@ -20,7 +20,7 @@ public final class DecisionDetails extends Answer {
         return required("allowed", Boolean.class::cast);
     }
 
-    /** The burst size. */
+    /** The most permits that can be taken at once. */
     public long limit() {
         return required("limit", Long.class::cast);
     }
