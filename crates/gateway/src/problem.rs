@@ -30,7 +30,8 @@ pub(crate) struct Problem {
     #[schema(value_type = String)]
     detail: Box<str>,
     /// `no-result` if the work for an idempotency key was recorded without its result, `quarantine`
-    /// if the store grants no locks after a restart, or `corrupt` if it contains unexpected data.
+    /// if the store grants no locks after a restart, `corrupt` if it contains unexpected data, or
+    /// `login-rejected` if the gateway is waiting for new credentials.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
     /// The current holder, if the lock is held and the store knows by whom.
@@ -124,8 +125,9 @@ impl From<Error> for Problem {
         let problem = Self::new(ErrorCodes::of(&error).gateway, format!("{error:?}"));
         let quarantine = error.quarantine().map(|_| "quarantine");
         let corrupt = (error.kind() == ErrorKind::Corrupt).then_some("corrupt");
+        let login = error.is_rejected_login().then_some("login-rejected");
         Self {
-            reason: ErrorCodes::reason(&error).or(quarantine).or(corrupt),
+            reason: ErrorCodes::reason(&error).or(quarantine).or(corrupt).or(login),
             retry_after: error.quarantine().or(problem.retry_after),
             ..problem
         }

@@ -10,6 +10,9 @@ use leasehold::store::{
 };
 use leasehold::stores::Memory;
 use leasehold::{Away, Client, Error, ErrorKind, Key, Limiter, Line, Result, clock};
+use leasehold::{Credentials, CredentialsProvider};
+use leasehold_store::credentials::Authenticator;
+use leasehold_store::failure::Failure;
 
 /// A store that fails every request with `error` after `delay`.
 #[derive(Debug)]
@@ -106,4 +109,20 @@ async fn a_rejection_after_the_timeout_ends_the_outage() {
             assert_eq!(outcome, if kind == ErrorKind::Denied { Err(kind) } else { Ok(true) });
         }
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rotation_is_waited_for_but_admits_no_call() {
+    clock::simulate();
+    let provider = CredentialsProvider::callback(|| async { Ok(Credentials::new("old")) });
+    let login = Authenticator::choose(None, None, None, None, Some(&provider)).unwrap();
+    login.ready().await.unwrap();
+    login.log_in(|_| async { Ok::<_, Failure>(()) }).await.unwrap();
+    let rejected = |_| async { Err::<(), Failure>(Failure::new(ErrorKind::Denied, "rejected")) };
+    let rejection = login.log_in(rejected).await.unwrap_err().into_error("log in");
+
+    let limiter = fail_open(rejection, Duration::ZERO);
+    assert_eq!(limiter.try_acquire(1).await.unwrap_err().kind(), ErrorKind::Unavailable);
+    limiter.peek().await.unwrap_err();
+    tokio::time::timeout(Duration::from_mins(1), limiter.acquire(1)).await.unwrap_err();
 }

@@ -1,7 +1,7 @@
 //! The library's error type.
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use leasehold_core::table::NoEntry;
@@ -24,7 +24,8 @@ pub struct Error(Box<Inner>);
 struct Inner {
     kind: ErrorKind,
     effect: Effect,
-    is_no_result: bool,
+    /// Set if the work was recorded without its result. Clones share it.
+    no_result: Option<Arc<()>>,
     attempt: &'static str,
     detail: String,
     store: Option<String>,
@@ -111,7 +112,7 @@ impl Error {
         Self(Box::new(Inner {
             kind,
             effect: Effect::None,
-            is_no_result: false,
+            no_result: None,
             attempt,
             detail: detail.into(),
             store: None,
@@ -160,7 +161,7 @@ impl Error {
     /// Marks the work as [recorded without its result](Error::is_no_result).
     #[must_use]
     pub fn no_result(mut self) -> Self {
-        self.0.is_no_result = true;
+        self.0.no_result = Some(Arc::default());
         self
     }
 
@@ -203,7 +204,24 @@ impl Error {
     /// If so, acknowledge the message. These errors have the kind [`ErrorKind::Invalid`].
     #[must_use]
     pub fn is_no_result(&self) -> bool {
-        self.0.is_no_result
+        self.0.no_result.is_some()
+    }
+
+    /// For a [missing result](Error::is_no_result), returns a reference that stays alive as long as
+    /// this error or a clone exists.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn no_result_tracker(&self) -> Weak<()> {
+        self.0.no_result.as_ref().map(Arc::downgrade).unwrap_or_default()
+    }
+
+    /// Returns whether the store rejected a login while its credentials may be rotating. Such an
+    /// error is transient, but the store is not down.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn is_rejected_login(&self) -> bool {
+        let mut causes = std::iter::successors(std::error::Error::source(self), |it| it.source());
+        causes.any(<dyn std::error::Error>::is::<LoginRejected>)
     }
 
     /// Returns the store where the error occurred, without its password.
@@ -240,6 +258,26 @@ impl Error {
     #[must_use]
     pub fn is_transient(&self) -> bool {
         self.0.kind.is_transient()
+    }
+}
+
+/// Marks a rejected login that is reported as transient, because the credentials may be rotating.
+/// It shows the driver's error, if there is one.
+#[derive(Debug)]
+pub(crate) struct LoginRejected(pub(crate) Option<Arc<dyn std::error::Error + Send + Sync>>);
+
+impl fmt::Display for LoginRejected {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0 {
+            Some(cause) => write!(f, "{cause}"),
+            None => f.write_str("waiting for new credentials"),
+        }
+    }
+}
+
+impl std::error::Error for LoginRejected {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        self.0.as_deref()?.source()
     }
 }
 

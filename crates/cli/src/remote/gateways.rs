@@ -132,6 +132,12 @@ pub(super) struct Fault {
     pub(super) problem: Box<Problem>,
 }
 
+impl Fault {
+    pub(super) fn is_outage(&self) -> bool {
+        self.error.is_transient() && !self.problem.is_rejected_login()
+    }
+}
+
 impl From<Fault> for Error {
     fn from(fault: Fault) -> Self {
         fault.error
@@ -205,7 +211,7 @@ impl Gateways {
             }
             tracing::debug!(error = ?fault.error, "trying the next gateway");
             // A rejected token or an old gateway is more useful to report than an outage.
-            rejection = rejection.or((!fault.error.is_transient()).then_some(fault));
+            rejection = rejection.or((!fault.is_outage()).then_some(fault));
             turn += 1;
         }
     }

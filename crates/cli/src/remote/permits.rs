@@ -64,7 +64,7 @@ impl Remote {
             let outcome = tokio::time::timeout(time_limit, gateways.send(&call)).await;
             let fault = match outcome.unwrap_or_else(|_| Err(silent())) {
                 Ok(reply) => return Ok(Step::Done(reply.body)),
-                Err(fault) if is_open && fault.error.is_transient() => {
+                Err(fault) if is_open && fault.is_outage() => {
                     return decide_locally(key, request).await.map(Step::Done);
                 }
                 Err(fault) => fault,

@@ -69,6 +69,11 @@ impl Problem {
         !self.page.is_empty()
     }
 
+    /// Whether the gateway's store rejected its login, and the gateway awaits new credentials.
+    pub(super) fn is_rejected_login(&self) -> bool {
+        self.reason.as_deref() == Some("login-rejected")
+    }
+
     /// Whether a gateway accepted the access token.
     pub(super) fn is_authenticated(&self) -> bool {
         self.is_from_gateway() && !self.has_kind(Kind::Unauthenticated)

@@ -16,7 +16,7 @@ use super::output::Credentials;
 use super::provider::{CredentialsProvider, SLOW_FETCH};
 use super::schedule::Schedule;
 use super::source::Source;
-use crate::error::{ErrorKind, Result};
+use crate::error::{ErrorKind, LoginRejected, Result};
 use crate::failure::Failure;
 use crate::text::invalid;
 use crate::url::{Options, StoreUrl, doubt_of};
@@ -247,7 +247,7 @@ impl Authenticator {
                 outcome => return outcome.inspect(|_| self.accepted()),
             };
             let Some(provider) = &self.provider else {
-                return Err(self.classify_rejection(rejection));
+                return Err(self.rejected_by_store(rejection));
             };
             if !self.is_outdated(&account) {
                 provider.0.cache.lock().rejected();
@@ -264,7 +264,7 @@ impl Authenticator {
             let more =
                 more.unwrap_or_else(|| format!("the password came from {}", provider.0.source));
             rejection.detail = format!("{} ({more})", rejection.detail);
-            return Err(self.classify_rejection(rejection));
+            return Err(self.rejected_by_store(rejection));
         }
     }
 
@@ -355,6 +355,14 @@ impl Authenticator {
         {
             *refresher = Some(AbortOnDropHandle::new(tokio::spawn(provider.clone().refresh())));
         }
+    }
+
+    fn rejected_by_store<S>(&self, rejection: Failure<S>) -> Failure<S> {
+        let mut failure = self.classify_rejection(rejection);
+        if failure.kind.is_transient() {
+            failure.source = Some(Arc::new(LoginRejected(failure.source.take())));
+        }
+        failure
     }
 
     fn classify_rejection<S>(&self, mut failure: Failure<S>) -> Failure<S> {
