@@ -20,10 +20,7 @@ pub(crate) async fn ready(
     migrate: impl AsyncFnOnce(u64) -> Result<(), Failure>,
 ) -> Result<&'static str, Failure> {
     // The transaction of the migration should begin with a check of the fence: see docs/fences.md.
-    let work = async |turn: &Turn| {
-        let result = migrate(turn.fence().get()).await;
-        result.inspect_err(|error| turn.set_failure_reason(&error.to_string()))
-    };
+    let work = async |turn: &Turn| migrate(turn.fence().get()).await;
     // Without retries, one transient error would stop every instance from starting.
     let job = client.job("schema", Schedule::version(version)?)?.retry_failed(2);
     Ok(if job.migrate(work).await? { "migrated" } else { "was migrated" })

@@ -39,6 +39,7 @@ use crate::client::ClientBuilder;
 use crate::guard::Released;
 use crate::job::{JobStatus, Run, Schedule};
 use crate::limiter::{Away, Rate};
+use crate::lock::finished::Finished;
 use crate::lock::outer_holds::{self, OuterHold, Polled};
 use crate::operator::forget::Forgotten;
 use crate::operator::history::KeyHistory;
@@ -451,7 +452,7 @@ impl Lock {
     /// # Errors
     ///
     /// [`ErrorKind::Lost`] if the lock was lost while `work` ran, or any error from [`Lock::lock`].
-    pub fn run<T>(&self, work: impl FnOnce(&Guard) -> T) -> Result<T> {
+    pub fn run<T: Finished<Check>, Check>(&self, work: impl FnOnce(&Guard) -> T) -> Result<T> {
         let guard = self.lock()?;
         let held = outer_holds::running(&guard.guard, Polled::by_this_thread());
         let outcome = outer_holds::HELD.sync_scope(held, || work(&guard));

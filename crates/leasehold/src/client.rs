@@ -485,10 +485,13 @@ impl Client {
 
     /// Releases all locks and stops the background task.
     ///
-    /// Finish all guarded work first, because remaining guards are lost immediately. Work that
-    /// watches for a loss, as in [`Lock::run`], gets one grace period (at most a second) to drop
-    /// its guard, and a [`Turn`](crate::Turn) gets three seconds to record its result. Other
-    /// clients may then acquire the locks.
+    /// All guards signal their loss immediately. The locks are only released once the work of
+    /// [`Lock::run`], [`Job::migrate`], [`IdempotencyKey::run`](crate::IdempotencyKey::run) and
+    /// their blocking versions has stopped.
+    ///
+    /// Finish any other guarded work first. If it watches for a loss, it gets one grace period (at
+    /// most a second) to drop its guard, and a [`Turn`](crate::Turn) gets three seconds to record
+    /// its result. Other clients may then acquire the locks.
     ///
     /// Dropping the last handle closes the client in the background. Call `close` before your
     /// application exits, because the runtime may stop first.
@@ -498,6 +501,9 @@ impl Client {
     /// If the future is dropped, closing continues in the background.
     ///
     /// # Errors
+    ///
+    /// [`ErrorKind::TimedOut`] if the work of `Lock::run` or a similar call is still running after
+    /// three seconds. The locks then stay held until it returns or their TTL expires.
     ///
     /// Fails if the store does not confirm within a few seconds, plus one second per 5,000 locks.
     /// With more than 32 locks, closing then continues as long as the store responds. Also fails if

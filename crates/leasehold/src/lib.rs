@@ -56,6 +56,7 @@ pub use leasehold_store::property::{Properties, Property};
 #[doc(inline)]
 pub use leasehold_store::store;
 pub use limiter::{Away, Decision, Limiter, Quota, Rate, RateError};
+pub use lock::finished::Finished;
 pub use lock::outer_holds::{OuterHold, inside};
 pub use lock::{Attempt, Lock};
 pub use many::AttemptAll;

@@ -1,5 +1,6 @@
 //! [`Lock`], the acquisition logic shared by mutexes, read-write locks and semaphores.
 
+pub(crate) mod finished;
 pub(crate) mod newest;
 pub(crate) mod outer_holds;
 pub(crate) mod watch;
@@ -16,6 +17,7 @@ use leasehold_core::{Ahead, Enter, Key, Moment, Note};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 
+use self::finished::Finished;
 use self::newest::{Contender, unless_superseded};
 use self::outer_holds::Polled;
 use crate::clock;
@@ -429,6 +431,8 @@ impl Lock {
     /// stop requests that a server has already received: a database finishes a statement even after
     /// its client disconnects. Check the [fencing token](crate::fence) in the same transaction.
     ///
+    /// `work` cannot return [a future](Finished), which would run without the lock.
+    ///
     /// Waits for other locks inside `work` take part in [deadlock
     /// detection](crate::guide::deadlock).
     ///
@@ -453,7 +457,10 @@ impl Lock {
     ///
     /// If the store does not respond to the release, the result of `work` is still returned, and
     /// the release continues in the background.
-    pub async fn run<T>(&self, work: impl AsyncFnOnce(&Guard) -> T) -> Result<T> {
+    pub async fn run<T: Finished<Check>, Check>(
+        &self,
+        work: impl AsyncFnOnce(&Guard) -> T,
+    ) -> Result<T> {
         let guard = self.lock().await?;
         let outcome = {
             let work = outer_holds::HELD

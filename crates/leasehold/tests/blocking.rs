@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use leasehold::stores::Memory;
-use leasehold::{Client, Released, blocking, clock};
+use leasehold::{Client, ErrorKind, Released, blocking, clock};
 
 /// Longer than a stall of the machine.
 const TTL: Duration = Duration::from_secs(6);
@@ -48,4 +48,43 @@ async fn a_cancelled_copy_of_the_token_does_not_end_the_hold() {
     guard.check().unwrap();
     assert!(!guard.cancellation().is_cancelled());
     assert_eq!(guard.release().await.unwrap(), Released::Held);
+}
+
+#[test]
+fn close_keeps_the_lock_of_a_block_that_is_running() {
+    let store = Memory::new();
+    let client =
+        blocking::Client::build(Client::builder().store(store.clone()).ttl(20 * TTL)).unwrap();
+    let (lock, other) = (client.mutex("k").unwrap(), over(&store).mutex("k").unwrap());
+    let step = std::sync::Barrier::new(2);
+    std::thread::scope(|scope| {
+        let block = scope.spawn(|| lock.run(|_| [step.wait(), step.wait()].len()));
+        step.wait();
+        let (closed, taken) = (client.close(), other.try_lock());
+        step.wait();
+        assert!(taken.unwrap().is_none(), "a second holder");
+        assert_eq!(closed.unwrap_err().kind(), ErrorKind::TimedOut);
+        assert_eq!(block.join().unwrap().unwrap_err().kind(), ErrorKind::Lost);
+    });
+    drop(other.lock_within(5 * TTL).expect("it is released when the block returns"));
+}
+
+#[test]
+fn close_succeeds_if_a_block_stops_at_the_loss() {
+    let store = Memory::new();
+    let client = over(&store);
+    let (lock, began) = (client.mutex("k").unwrap(), std::sync::Barrier::new(2));
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            lock.run(|guard| {
+                began.wait();
+                while guard.check().is_ok() {
+                    std::thread::yield_now();
+                }
+            })
+        });
+        began.wait();
+        client.close().unwrap();
+        assert!(over(&store).mutex("k").unwrap().try_lock().unwrap().is_some());
+    });
 }

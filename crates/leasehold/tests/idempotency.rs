@@ -1,9 +1,9 @@
-//! Idempotency keys that would give one message another message's result.
+//! Idempotency keys must not give a message another key's result, or report failed work as done.
 
 use std::time::Duration;
 
 use leasehold::store::{Provided, Record};
-use leasehold::{Client, Error, ErrorKind, Guard, Key};
+use leasehold::{Client, Error, ErrorKind, Guard, IdempotencyKey, Key};
 
 fn client() -> Client {
     Client::open("memory:").unwrap()
@@ -76,5 +76,55 @@ async fn a_key_is_remembered_for_seven_days() {
         tokio::time::advance(Duration::from_hours(hours)).await;
         let work = async |_: &Guard| Ok::<_, Error>(offered.to_owned());
         assert_eq!(client.idempotency_key("k").unwrap().run(work).await.unwrap(), expected);
+    }
+}
+
+#[expect(clippy::unnecessary_wraps, reason = "the signature of an idempotency key's work")]
+fn too_large(_: &Guard) -> Result<String, Error> {
+    Ok("x".repeat(IdempotencyKey::MAX_RESULT + 1))
+}
+
+#[tokio::test]
+async fn a_nested_missing_result_does_not_mean_done() {
+    let client = client();
+    let [outer, inner] = ["outer", "inner"].map(|key| client.idempotency_key(key).unwrap());
+    let work = async |_: &Guard| inner.run(async |guard| too_large(guard)).await;
+    // The inner key runs its work the first time, and is replayed the second time.
+    for _ in 0..2 {
+        let error = outer.run(work).await.unwrap_err();
+        assert!(!error.is_no_result() && error.key() == Some(outer.lock().key()), "{error}");
+    }
+    let boxed = async |guard: &Guard| Ok::<_, Box<dyn std::error::Error>>(work(guard).await?);
+    assert!(!outer.run(boxed).await.unwrap_err().downcast_ref::<Error>().unwrap().is_no_result());
+    assert!(outer.run(async |guard| too_large(guard)).await.unwrap_err().is_no_result());
+}
+
+#[test]
+fn an_error_type_that_maps_a_missing_result_is_covered() {
+    #[derive(Debug)]
+    struct Acknowledge(bool);
+
+    impl From<Error> for Acknowledge {
+        fn from(error: Error) -> Self {
+            Self(error.is_no_result())
+        }
+    }
+
+    let client = leasehold::blocking::Client::open("memory:").unwrap();
+    let [outer, inner] = ["a", "b"].map(|key| client.as_async().idempotency_key(key).unwrap());
+    let work = |_: &Guard| Ok::<_, Acknowledge>(client.idempotent(&inner, too_large)?);
+    assert!(!client.idempotent(&outer, work).unwrap_err().0);
+}
+
+#[tokio::test]
+async fn work_that_handles_a_missing_result_keeps_its_error() {
+    let client = client();
+    let [outer, inner] = ["outer", "inner"].map(|key| client.idempotency_key(key).unwrap());
+    for outcome in [Err(ErrorKind::Full), Ok("done".to_owned())] {
+        let work = async |_: &Guard| {
+            assert!(inner.run(async |guard| too_large(guard)).await.unwrap_err().is_no_result());
+            outcome.clone().map_err(|kind| Error::new(kind, "work", "its own error"))
+        };
+        assert_eq!(outer.run(work).await.map_err(|error| error.kind()), outcome);
     }
 }

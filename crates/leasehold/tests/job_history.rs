@@ -170,10 +170,7 @@ async fn a_failed_migration_says_when_where_and_why() {
     app.migrate("k", "v1", fails).await.unwrap_err();
     AssertUnwindSafe(app.migrate("k", "v2", panics)).catch_unwind().await.unwrap_err();
     app.migrate("k", "v3", explains).await.unwrap_err();
-    assert_eq!(
-        reasons(&app).await,
-        [std::any::type_name::<Error>(), "panic: at 0", "no such table"]
-    );
+    assert_eq!(reasons(&app).await, [std::any::type_name::<Error>(), "panic", "no such table"]);
 
     let error = app.migrate("k", "v3", fails).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::JobFailed);

@@ -1,9 +1,11 @@
 //! Reasons are stored without the secrets that they may contain.
 
+use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use leasehold::stores::Memory;
-use leasehold::{Begin, Client, Key, PauseEnd, Schedule};
+use leasehold::{Begin, Client, Key, PauseEnd, Schedule, Turn};
 
 const REASON: &str = "postgres://app:SEKRET@db/x is down\nsee https://ci/run?token=SEKRET";
 const MASKED: &str = "postgres://app:***@db/x is down\nsee https://ci/run?token=***";
@@ -39,4 +41,23 @@ async fn operators_reasons_are_stored_without_passwords() {
 async fn a_reason_that_masking_makes_longer_is_accepted() {
     let reason = format!("https://ci/run?{}", "a&".repeat(490));
     client().freeze("k", "ops", &reason, HOUR).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_failure_stores_its_message_only_on_request() {
+    let kind = std::any::type_name::<std::io::Error>();
+    for (is_enabled, suffix) in [(false, ""), (true, ": Bearer SEKRET")] {
+        let builder = Client::builder().store(Memory::new()).failure_messages(is_enabled);
+        let client = builder.build().unwrap();
+        let job = client.job("k", Schedule::version("1").unwrap()).unwrap();
+        let Begin::Turn(turn) = job.begin().await.unwrap() else { panic!("not due") };
+        turn.fail_with_error(&std::io::Error::other("Bearer SEKRET")).await.unwrap();
+        let stored = job.last().await.unwrap().unwrap().failure_reason;
+        assert_eq!(stored, Some(format!("{kind}{suffix}")));
+
+        let panics = async |_: &Turn| -> leasehold::Result<()> { panic!("Bearer SEKRET") };
+        AssertUnwindSafe(client.migrate("k", "2", panics)).catch_unwind().await.unwrap_err();
+        let stored = job.last().await.unwrap().unwrap().failure_reason;
+        assert_eq!(stored, Some(format!("panic{suffix}")));
+    }
 }

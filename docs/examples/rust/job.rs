@@ -15,7 +15,7 @@ async fn report(client: &Client) -> Result<(), Box<dyn std::error::Error>> {
         let sent = send(&turn);
         match &sent {
             Ok(()) => turn.succeed().await?,
-            Err(error) => turn.fail_with(&error.to_string()).await?,
+            Err(error) => turn.fail_with_error(error).await?,
         }
         sent?;
     } else if let Some(skip) = job.no_turn(&begin) {

@@ -143,6 +143,11 @@ impl Turn {
         self.runtime.wait(self.turn.fail())
     }
 
+    /// Records a failure with an error's type. See [`crate::Turn::fail_with_error`].
+    pub fn fail_with_error<E: std::fmt::Display + ?Sized>(self, error: &E) -> Result<()> {
+        self.runtime.wait(self.turn.fail_with_error(error))
+    }
+
     /// Records a failure with a reason. See [`crate::Turn::fail_with`].
     pub fn fail_with(self, reason: &str) -> Result<()> {
         self.runtime.wait(self.turn.fail_with(reason))

@@ -10,7 +10,7 @@ use super::runtime::FlushOnDrop;
 use super::{Client, Guard, Lock};
 use crate::lock::outer_holds::{self, Polled};
 use crate::recipes::freeze::Frozen;
-use crate::recipes::idempotency::{Delivery, IdempotencyKey};
+use crate::recipes::idempotency::{Delivery, IdempotencyKey, nested};
 use crate::recipes::pool::Pool;
 
 impl Client {
@@ -41,7 +41,8 @@ impl Client {
             Delivery::Done(result) => return Ok(key.replayed(result.as_deref())?),
         };
         let held = outer_holds::running(first.guard(), Polled::by_this_thread());
-        let result = outer_holds::HELD.sync_scope(held, || work(first.guard()));
+        let work = || nested::shielded_blocking(key.lock(), || work(first.guard()));
+        let result = outer_holds::HELD.sync_scope(held, work);
         match &result {
             Ok(result) => self.runtime.wait(first.finish(Some(result)))?,
             // If the release fails, the lock expires.

@@ -41,6 +41,7 @@ pub struct ClientBuilder {
     groups: KeyGroups,
     /// `None` records only job runs.
     history: Option<bool>,
+    failure_messages: bool,
     recorder: Option<Arc<Recorder>>,
     hosts: Option<Arc<[Arc<Handle>]>>,
     gates: Option<Arc<Gates>>,
@@ -219,6 +220,14 @@ impl ClientBuilder {
         self
     }
 
+    /// Sets whether a failed job run stores the message of a panic, or of the error passed to
+    /// [`Turn::fail_with_error`](crate::Turn::fail_with_error). Messages often contain secrets, and
+    /// anyone who can read the job can see them. Default: only the type is stored.
+    pub fn failure_messages(mut self, failure_messages: bool) -> Self {
+        self.failure_messages = failure_messages;
+        self
+    }
+
     /// Shares the [history](Self::history) writer of `other`, if it has one, so that many
     /// short-lived clients cost as much as one. Both clients must use the same store.
     #[doc(hidden)]
@@ -304,6 +313,7 @@ impl ClientBuilder {
             linger: self.linger,
             background,
             demand: self.demand,
+            failure_messages: self.failure_messages,
             groups: self.groups.clone(),
             watch: Arc::new(WatchSettings::new(Arc::clone(&store), is_inner)),
             gates: if self.ignores_closing {

@@ -51,10 +51,9 @@ pub(crate) fn display_reason(
         .or_else(|| signal.map(|signal| format!("killed by signal {signal}")))
 }
 
-pub(super) fn panic_reason(panic: &(dyn Any + Send)) -> String {
+pub(super) fn panic_message(panic: &(dyn Any + Send)) -> &str {
     let owned = panic.downcast_ref::<String>().map(String::as_str);
-    let message = owned.or_else(|| panic.downcast_ref::<&str>().copied());
-    format!("panic: {}", message.unwrap_or_default())
+    owned.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -24,8 +24,8 @@ impl Job {
     /// Runs `work` as a migration unless this job's version is already done, waiting for any client
     /// that is running it. Returns whether `work` ran.
     ///
-    /// If `work` fails or panics, a failure is recorded with the error's type or the panic message.
-    /// Call [`Turn::set_failure_reason`] to record an error's message instead. If the lock is lost,
+    /// If `work` fails or panics, a failure is recorded with the error's type or `panic`.
+    /// Call [`Turn::set_failure_reason`] to record your own reason instead. If the lock is lost,
     /// the `work` future is dropped, as in [`Lock::run`](crate::Lock::run). To
     /// [retry](Job::retry_failed), call this again.
     ///

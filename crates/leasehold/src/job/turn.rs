@@ -4,6 +4,7 @@
 //! *overrun* is a run that reached `max_hold`. Hung work cannot report that, so the session, which
 //! renews the lock in the background, can also record it.
 
+use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -148,7 +149,25 @@ impl Turn {
         self.end(false, None).await
     }
 
-    /// Like [`Turn::fail`], and records why the work failed. The reason appears in the job's
+    /// Like [`Turn::fail`], and records the type of `error` as the reason. Its message is only added
+    /// with [`ClientBuilder::failure_messages`](crate::ClientBuilder::failure_messages).
+    pub fn fail_with_error<E: fmt::Display + ?Sized>(
+        self,
+        error: &E,
+    ) -> impl Future<Output = Result<()>> + use<E> {
+        self.set_failure(any::type_name::<E>(), error);
+        self.fail()
+    }
+
+    fn set_failure(&self, kind: &str, message: impl fmt::Display) {
+        if self.guard.handle().settings().failure_messages {
+            self.set_failure_reason(&format!("{kind}: {message}"));
+        } else {
+            self.set_failure_reason(kind);
+        }
+    }
+
+    /// Like [`Turn::fail`], and records your own reason, which must not contain secrets. It appears in the job's
     /// status, in its history and in the [`ErrorKind::JobFailed`] error of later callers.
     ///
     /// Only the first line is stored, up to 200 bytes. Passwords and query values in URLs are
@@ -160,7 +179,7 @@ impl Turn {
     }
 
     /// Sets the reason to record if this run fails, as in [`Turn::fail_with`]. Call it inside the
-    /// work of [`Job::migrate`](super::Job::migrate), which cannot read your error's message.
+    /// work of [`Job::migrate`](super::Job::migrate), which otherwise records your error's type.
     pub fn set_failure_reason(&self, reason: &str) {
         *self.failure_reason.lock() = failure::to_store(reason, self.recorder.is_some());
     }
@@ -233,7 +252,7 @@ impl Turn {
                 let mut reason = self.failure_reason.lock();
                 *reason = reason.take().or_else(|| failure::to_store(any::type_name::<E>(), true));
             }
-            Err(panic) => self.set_failure_reason(&failure::panic_reason(&**panic)),
+            Err(panic) => self.set_failure("panic", failure::panic_message(&**panic)),
         }
         false
     }

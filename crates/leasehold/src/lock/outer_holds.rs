@@ -9,6 +9,7 @@ use std::sync::Arc;
 use leasehold_core::line::{self, Share};
 use leasehold_core::{Fence, Key};
 use leasehold_store::error::Result;
+use tokio_util::task::task_tracker::TaskTrackerToken;
 
 use super::Lock;
 use crate::guard::Guard;
@@ -113,8 +114,9 @@ impl Polled {
 pub(crate) struct Held {
     hold: OuterHold,
     polled: Polled,
-    /// Whether the scope owns the guard, so that it cannot be released early.
-    is_run: bool,
+    /// Set if the scope owns the guard, which then cannot be released early. Closing the client
+    /// waits for this token.
+    block: Option<TaskTrackerToken>,
 }
 
 impl Held {
@@ -128,13 +130,14 @@ impl Held {
 
 pub(crate) fn running(guard: &Guard, polled: Polled) -> Vec<Held> {
     let mut held = HELD.try_with(Clone::clone).unwrap_or_default();
-    held.push(Held { hold: guard.into(), polled, is_run: true });
+    let block = Some(guard.handle().shared.blocks.token());
+    held.push(Held { hold: guard.into(), polled, block });
     held
 }
 
 pub(crate) fn keeping(holds: Vec<OuterHold>, polled: Polled) -> Vec<Held> {
     let mut held = HELD.try_with(Clone::clone).unwrap_or_default();
-    held.extend(holds.into_iter().map(|hold| Held { hold, polled, is_run: false }));
+    held.extend(holds.into_iter().map(|hold| Held { hold, polled, block: None }));
     held
 }
 
@@ -182,7 +185,7 @@ pub(super) fn would_wait_for_itself(lock: &Lock) -> bool {
     let share = |held: &Held| {
         let HoldOrigin::Guard { entry, client, .. } = &held.hold.origin else { return None };
         let is_ours = Arc::ptr_eq(client, &lock.handle().settings().watch);
-        let counts = held.is_run
+        let counts = held.block.is_some()
             && is_ours
             && entry.claim.key == *lock.key()
             && held.encloses_current_task();

@@ -6,6 +6,7 @@
 
 mod detached;
 mod missing_id;
+pub(crate) mod nested;
 
 use std::fmt::{self, Write as _};
 use std::sync::Arc;
@@ -223,7 +224,8 @@ impl IdempotencyKey {
         let plain = Self::plain_result(stored.ok_or_else(|| self.without_result())?);
         let detail = "the work is done, but its result was written by a newer version of \
                       leasehold. Upgrade leasehold on this machine to read it";
-        plain.map(str::to_owned).ok_or_else(|| self.error(ErrorKind::Invalid, detail).no_result())
+        let unreadable = || nested::no_result(self.error(ErrorKind::Invalid, detail));
+        plain.map(str::to_owned).ok_or_else(unreadable)
     }
 
     /// Returns the lock that the first caller holds while it works.
@@ -254,7 +256,8 @@ impl IdempotencyKey {
     /// - [`ErrorKind::Lost`] if the lock was lost while `work` ran.
     /// - Any error from `work`, [`IdempotencyKey::begin`] or [`Processing::finish`].
     ///
-    /// If [`Error::is_no_result`] is true, the work for [that error's key](Error::key) is done.
+    /// If [`Error::is_no_result`] is true, this key's work is done. If `work` passes on such an
+    /// error from a nested key, it is replaced with an ordinary [`ErrorKind::Invalid`].
     pub async fn run<E: From<Error>>(
         &self,
         work: impl AsyncFnOnce(&Guard) -> Result<String, E>,
@@ -264,11 +267,12 @@ impl IdempotencyKey {
             Delivery::Done(result) => return Ok(self.replayed(result.as_deref())?),
         };
         let guard = first.guard();
+        let work = nested::shielded(&self.lock, work(guard));
         let result = tokio::select! {
             biased;
             () = guard.lost() => Err(guard.loss_error().into()),
             result = outer_holds::HELD
-                .scope(outer_holds::running(guard, Polled::ByFuture), work(guard)) => result,
+                .scope(outer_holds::running(guard, Polled::ByFuture), work) => result,
         };
         match &result {
             Ok(result) => first.finish(Some(result)).await?,
@@ -506,7 +510,7 @@ impl IdempotencyKey {
              created object",
             Self::MAX_RESULT
         );
-        self.error(ErrorKind::Invalid, detail).no_result()
+        nested::no_result(self.error(ErrorKind::Invalid, detail))
     }
 
     fn nested(&self) -> Error {

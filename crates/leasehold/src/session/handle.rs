@@ -35,6 +35,9 @@ use crate::clock;
 /// How long `close` waits for the renewal task to estimate its shutdown time.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// How long `close` waits for running blocks, such as the work of `Lock::run`.
+const BLOCK_TIMEOUT: Duration = Duration::from_secs(3);
+
 const DROP_RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The slot count that a key's waiters last read, and when that read started.
@@ -124,6 +127,12 @@ impl Handle {
         }
         self.send_command(Command::Close);
         self.queues.close();
+        self.shared.blocks.close();
+        if tokio::time::timeout(BLOCK_TIMEOUT, self.shared.blocks.wait()).await.is_err() {
+            let detail = "work is still running under a lock, so the locks stay held until it \
+                          returns or their TTL expires. Make it return when `check` fails";
+            return Err(self.error(ErrorKind::TimedOut, "close the client", detail));
+        }
         loop {
             match tokio::time::timeout(CLOSE_TIMEOUT, self.shared.ended.cancelled()).await {
                 Ok(()) => return self.shared.state.lock().unconfirmed.clone().map_or(Ok(()), Err),

@@ -4,6 +4,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::{Stream, StreamExt as _};
+
 use super::reporter::report;
 use super::{Entry, Shared};
 use crate::{clock, metrics};
@@ -51,6 +53,28 @@ pub(super) fn lose(shared: &Shared, entries: &[Arc<Entry>], cause: &'static str)
             }
         }
     });
+}
+
+/// When a client closes, keeps its locks until all blocks have returned. A block may be unable to
+/// stop, and releasing its lock would create a second holder. Nothing is renewed any more, so the
+/// wait ends after a TTL. Meanwhile, this drives the releases in `leaving`.
+pub(super) async fn wait_for_blocks(
+    shared: &Shared,
+    leaving: &mut (impl Stream<Item = ()> + Unpin),
+) {
+    shared.blocks.close();
+    if shared.blocks.is_empty() {
+        return;
+    }
+    let expiry = clock::now() + shared.settings.timing.ttl();
+    loop {
+        tokio::select! {
+            biased;
+            () = shared.blocks.wait() => return,
+            () = clock::sleep_until(expiry) => return,
+            Some(()) = leaving.next() => {}
+        }
+    }
 }
 
 /// When a client closes, waits up to one grace period for tasks that watch the loss signal to drop

@@ -56,6 +56,7 @@ use parking_lot::Mutex;
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::sync::{Notify, oneshot};
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
 
 use crate::clock;
 use crate::metrics::{self, KeyGroups};
@@ -92,6 +93,8 @@ pub(crate) struct Settings {
     /// The thread that runs the session. If `None`, it runs on the first caller's runtime.
     pub(crate) background: Option<Background>,
     pub(crate) demand: Properties,
+    /// Whether a failed run stores the message of its error or panic.
+    pub(crate) failure_messages: bool,
     pub(crate) groups: KeyGroups,
     pub(crate) watch: Arc<WatchSettings>,
     pub(crate) gates: Arc<Gates>,
@@ -105,6 +108,8 @@ pub(crate) struct Shared {
     ids: ClaimIds,
     /// Cancelled when the renewal task has exited or can never start.
     ended: CancellationToken,
+    /// Has a token for each running block, such as the work of `Lock::run`.
+    pub(crate) blocks: TaskTracker,
     /// Waits and renewals have separate outage logs, because one can fail while the other works.
     waiting: OutageLog,
     renewing: OutageLog,
@@ -192,6 +197,7 @@ impl Shared {
             state: Mutex::default(),
             ids: ClaimIds::default(),
             ended: CancellationToken::new(),
+            blocks: TaskTracker::new(),
             waiting: OutageLog::new(
                 "store request failed, retrying",
                 "the store is responding again",

@@ -547,6 +547,7 @@ impl SessionTask {
             }
         };
         let _ = tokio::time::timeout(SHUTDOWN_TIMEOUT, written).await;
+        losses::wait_for_blocks(&self.shared, &mut self.leaving).await;
         losses::let_work_stop(&self.shared, &entries).await;
         let lapses_until = {
             let mut state = self.shared.state.lock();

@@ -36,6 +36,7 @@ fn settings() -> Settings {
         linger,
         background,
         demand,
+        failure_messages: false,
         groups,
         watch,
         gates: Arc::default(),

@@ -37,7 +37,7 @@ use crate::clock;
 use crate::guard::Guard;
 use crate::lock::{Lock, outer_holds};
 use crate::metrics::{self, IdOutcome};
-use crate::recipes::idempotency::{Delivery, IdempotencyKey, reject_missing_id};
+use crate::recipes::idempotency::{Delivery, IdempotencyKey, nested, reject_missing_id};
 
 /// A fenced transaction on a set of keys.
 #[derive(Debug, Clone)]
@@ -317,6 +317,10 @@ impl IdempotentTransaction {
             let is_text = C::DIALECT.sql().stores_nul || !result.contains('\0');
             (is_text && result.len() <= IdempotencyKey::MAX_RESULT).then_some(result.as_str())
         };
-        self.transaction.deliver(Some(self), connect, work, stored).await
+        nested::shielded(
+            &self.id,
+            Box::pin(self.transaction.deliver(Some(self), connect, work, stored)),
+        )
+        .await
     }
 }
