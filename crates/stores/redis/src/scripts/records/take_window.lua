@@ -10,7 +10,8 @@ local COUNTERS, MOST = tonumber(ARGV[4]), tonumber(ARGV[5])
 
 now = micros()
 local at, lefts, counts, used, set_back = now, {}, {}, 0, false
-local bytes = string.sub(redis.call('GET', KEYS[1]) or '', 17)
+local old = redis.call('GET', KEYS[1])
+local bytes = string.sub(old or '', 17)
 if bytes ~= '' then
   if string.sub(bytes, 1, #HEAD) ~= HEAD then return {-1} end
   local was, list = string.match(string.sub(bytes, #HEAD + 1), '^"at_us":(%d+),"counters":%[([%d,]*)%]}$')
@@ -63,7 +64,8 @@ if taken > 0 or set_back then
   for i = 4, #reply do numbers[i - 3] = int(reply[i]) end
   local text = '"at_us":' .. int(at) .. ',"counters":[' .. table.concat(numbers, ',') .. ']}'
   -- Keep the record past the end of its last counter, in case the clocks drift.
-  local trouble = put(KEYS[1], KEYS[2], HEAD .. text, math.ceil((lefts[#lefts] or 0) * 1.1 / 1000) + 1001)
+  local keep = math.ceil((lefts[#lefts] or 0) * 1.1 / 1000) + 1001
+  local trouble = put(KEYS[1], KEYS[2], nil, old, HEAD .. text, keep)
   if trouble then return trouble end
   reply[3] = 1
 end
