@@ -2,9 +2,9 @@ import java.time.LocalDate;
 import leasehold.boot.CurrentHold;
 import leasehold.boot.Locked;
 
-/** A key written as in {@code @Cacheable}. */
+/** One key that is composed of two arguments. */
 class CompositeKeys {
-    @Locked(key = "{#tenant, #day}")
+    @Locked(key = "{#tenant, #day}.toString()")
     public String close(String tenant, LocalDate day) {
         return CurrentHold.get().key();
     }

@@ -19,7 +19,8 @@ public final class Runner {
 
     private Runner(String[] arguments) {
         // The machine may stall.
-        client = Leasehold.builder().store(arguments[0]).responseTimeout(Duration.ofMinutes(1)).open();
+        client = Leasehold.builder().store(arguments[0]).responseTimeout(Duration.ofMinutes(1)).failureMessages(true)
+                .open();
         key = arguments[1];
         work = arguments[2];
         for (int i = 3; i < arguments.length; i++) {

@@ -11,7 +11,9 @@ module leasehold {
     requires static micrometer.core;
     requires static micrometer.registry.prometheus;
     requires static net.javacrumbs.shedlock.core;
+    requires static spring.core;
     requires static spring.integration.core;
+    requires static spring.tx;
 
     exports leasehold;
     exports leasehold.answers;

@@ -2,6 +2,8 @@ package leasehold;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -9,9 +11,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import leasehold.concurrent.Pending;
+import leasehold.internal.AmbientTransaction;
 import leasehold.internal.Fields;
 import leasehold.internal.Json;
 import leasehold.internal.Lease;
@@ -35,6 +39,8 @@ final class Connection {
     /** How long {@link #close} waits for blocked listeners, and then again for a blocked logger. */
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration SCRAPE_TIMEOUT = Duration.ofSeconds(5);
+    /** The default wait inside a transaction, where a lock can deadlock with row locks that neither side can see. */
+    private static final Duration TRANSACTION_WAIT = Duration.ofSeconds(30);
 
     private final Session.Settings settings;
     private final Log log;
@@ -42,8 +48,7 @@ final class Connection {
     private final ThreadSet threads = new ThreadSet();
     /** The current child, and any stalled children that keep their holds. */
     private final List<Session> sessions = new CopyOnWriteArrayList<>();
-    private final List<Consumer<Hold>> releaseListeners = new CopyOnWriteArrayList<>();
-    private final Scopes scopes = new Scopes();
+    private final Scopes scopes;
     private final ReentrantLock startLock = new ReentrantLock();
     private volatile Session session;
     private volatile boolean isClosed;
@@ -61,6 +66,7 @@ final class Connection {
     Connection(Session.Settings settings, Log log) {
         this.settings = settings;
         this.log = log;
+        scopes = new Scopes(log);
         telemetry = new Telemetry(this::scrape, this::sendAndForget, log, threads);
         start();
         try {
@@ -103,20 +109,6 @@ final class Connection {
         }
     }
 
-    void onRelease(Consumer<Hold> listener) {
-        releaseListeners.add(listener);
-    }
-
-    private void notifyReleaseListeners(Hold hold) {
-        for (Consumer<Hold> listener : releaseListeners) {
-            try {
-                listener.accept(hold);
-            } catch (RuntimeException e) {
-                log.error("an onRelease listener failed for " + hold, e);
-            }
-        }
-    }
-
     Session session() {
         Session current = session;
         if (!isClosed && current.acceptsCalls() && !current.needsReplacement()) {
@@ -139,7 +131,7 @@ final class Connection {
     }
 
     private void start() {
-        session = Session.start(settings, telemetry, threads, this::notifyReleaseListeners);
+        session = Session.start(settings, telemetry, threads);
         sessions.add(session);
     }
 
@@ -159,20 +151,64 @@ final class Connection {
     }
 
     <E extends Exception> Hold acquire(String key, LockOptions options, Waiter<E> waiter) throws E {
-        return lock(Fields.op("acquire", key), List.of(key), options, Hold::new, waiter).get(0);
+        return lock(Connection::acquireRequest, List.of(key), options, waiter).get(0);
+    }
+
+    static Fields acquireRequest(List<String> keys) {
+        return keys.size() == 1 ? Fields.op("acquire", keys.get(0)) : Fields.op("acquire_all").with("keys", keys);
+    }
+
+    static Duration defaultWait() {
+        return AmbientTransaction.current() == null ? Fields.FOREVER : TRANSACTION_WAIT;
     }
 
     Hold acquireAny(List<String> keys, LockOptions options) throws InterruptedException {
         scopes.rejectNestedPool(keys, options.isExclusive());
-        Fields request = Fields.op("acquire_any").with("keys", keys).with(options.fields());
-        return requestHolds(request, keys, options.waitOr(Fields.FOREVER), Hold::new, Call::get).get(0);
+        Optional<Scopes.Claim> kept = scopes.reusable(keys, options, true).values().stream().findAny();
+        int entities = unguardedEntities(kept.isEmpty() ? keys : List.of(), options);
+        return kept.isPresent() ? kept.get().open(options, entities)
+                : requestLocks(Fields.op("acquire_any").with("keys", keys), keys, options, Call::get).get(0);
     }
 
-    /** Acquires the locks for an {@code acquire}, {@code acquire_all} or {@code campaign} request. */
-    <H, E extends Exception> List<H> lock(Fields request, List<String> keys, LockOptions options,
-            HoldFactory<H> factory, Waiter<E> waiter) throws E {
+    /** Acquires plain locks. It reuses those that this thread's transaction keeps, and requests the others. */
+    <E extends Exception> List<Hold> lock(Function<List<String>, Fields> request, List<String> keys,
+            LockOptions options, Waiter<E> waiter) throws E {
         scopes.rejectNested(keys, options.isExclusive());
-        return requestHolds(request.with(options.fields()), keys, options.waitOr(Fields.FOREVER), factory, waiter);
+        Map<String, Scopes.Claim> kept = scopes.reusable(keys, options, false);
+        List<String> missing = keys.stream().filter(key -> !kept.containsKey(key)).toList();
+        int entities = unguardedEntities(missing, options);
+        Iterator<Hold> granted = missing.isEmpty() && !kept.isEmpty() ? Collections.emptyIterator()
+                : requestLocks(request.apply(missing), missing, options, waiter).iterator();
+        return keys.stream().map(key -> kept.containsKey(key) ? kept.get(key).open(options, entities) : granted.next())
+                .toList();
+    }
+
+    private <E extends Exception> List<Hold> requestLocks(Fields request, List<String> keys, LockOptions options,
+            Waiter<E> waiter) throws E {
+        List<Hold> grants = requestHolds(request.with(options.fields()), keys, options.waitOr(defaultWait()),
+                Hold::new, waiter);
+        return options.fields().get("detached") != null ? grants
+                : grants.stream().map(grant -> scopes.claim(grant, options).open(options, 0)).toList();
+    }
+
+    /** Counts the transaction's JPA entities that no lock guards, and throws if they could be stale under new keys. */
+    private static int unguardedEntities(List<String> newKeys, LockOptions options) {
+        AmbientTransaction transaction = options.isUntilCommit() ? AmbientTransaction.current() : null;
+        int count = transaction == null ? 0 : transaction.unguardedEntities();
+        if (count > 0 && !newKeys.isEmpty()) {
+            throw new IllegalStateException("did not lock " + newKeys + ", because this transaction has cached JPA"
+                    + " entities from before the lock, which would cause lost updates. Lock all keys before reading, or"
+                    + " call EntityManager.flush() and clear() first. If the lock guards no rows, set `untilCommit` to"
+                    + " false");
+        }
+        return count;
+    }
+
+    Leader campaign(String key, LockOptions options) throws InterruptedException {
+        scopes.rejectNested(List.of(key), options.isExclusive());
+        scopes.rejectKept(key);
+        return requestHolds(Fields.op("campaign", key).with(options.fields()), List.of(key),
+                options.waitOr(Fields.FOREVER), Leader::new, Call::get).get(0);
     }
 
     /** Returns a hold for each key. {@code wait} is null for an {@code adopt}. */
@@ -181,9 +217,11 @@ final class Connection {
         return requestHolds(request, keys, wait, factory, waiter, null);
     }
 
-    Optional<Run> begin(Fields request, String key, Duration wait, Consumer<Skip> onSkip) throws InterruptedException {
+    Optional<Run> begin(Fields request, String key, LockOptions options, Consumer<Skip> onSkip)
+            throws InterruptedException {
         List<Skip> skips = new ArrayList<>();
-        List<Run> runs = requestHolds(request, List.of(key), wait, Run::new, Call::get,
+        List<Run> runs = requestHolds(request, List.of(key), options.waitOr(Duration.ZERO),
+                (target, lease) -> new Run(target, lease, this, options.isUntilCommit()), Call::get,
                 json -> skips.add(skipOf(json)));
         skips.forEach(onSkip);
         return runs.stream().findAny();
@@ -247,6 +285,7 @@ final class Connection {
             Consumer<Map<String, Object>> onNoGrant,
             Function<CompletableFuture<List<Hold>>, CompletableFuture<T>> result) {
         Duration wait = options.waitOr(Fields.FOREVER);
+        scopes.noteAsyncWait(keys);
         CompletableFuture<Void> stop = new CompletableFuture<>();
         Telemetry.Wait span = telemetry.beginWait(keys);
         CompletableFuture<List<Hold>> sent =
@@ -338,26 +377,32 @@ final class Connection {
     boolean closeAfterRelease(Duration wait) {
         markClosed();
         sessions.forEach(each -> each.rejectCalls(Problem.CLOSED));
-        if (closeIfReleasedWithin(wait)) {
-            return true;
+        BooleanSupplier isReleased = () -> openHolds() == 0;
+        if (!poll(isReleased, wait)) {
+            closeInBackground(isReleased);
+            return false;
         }
-        Threads.create("closer", () -> closeIfReleasedWithin(Fields.FOREVER)).start();
-        return false;
+        close();
+        return true;
     }
 
-    private boolean closeIfReleasedWithin(Duration wait) {
-        boolean isReleased = Threads.uninterruptibly(wait, nanos -> {
-            for (long start = System.nanoTime(); openHolds() > 0; Thread.sleep(RELEASE_POLL_INTERVAL.toMillis())) {
+    private void closeInBackground(BooleanSupplier isReady) {
+        Threads.create("closer", () -> {
+            poll(isReady, Fields.FOREVER);
+            close();
+        }).start();
+    }
+
+    private static boolean poll(BooleanSupplier condition, Duration wait) {
+        return Threads.uninterruptibly(wait, nanos -> {
+            long start = System.nanoTime();
+            for (; !condition.getAsBoolean(); Thread.sleep(RELEASE_POLL_INTERVAL.toMillis())) {
                 if (System.nanoTime() - start >= nanos) {
                     return false;
                 }
             }
             return true;
         });
-        if (isReleased) {
-            close();
-        }
-        return isReleased;
     }
 
     private void markClosed() {
@@ -374,10 +419,23 @@ final class Connection {
         markClosed();
         sessions.forEach(each -> each.revokeAll(Problem.CLOSED));
         long until = System.nanoTime() + CLOSE_GRACE_PERIOD.toNanos();
-        sessions.forEach(each -> each.close(until));
+        sessions.forEach(each -> each.awaitReleases(until));
+        List<String> inUse = keysInUse();
+        if (!inUse.isEmpty()) {
+            log.write("error", "close timed out because work is still running under " + inUse + ". These locks stay"
+                    + " held until it returns or their TTL expires. Make the work stop when its lock is lost");
+            sessions.forEach(Session::releaseUnused);
+            closeInBackground(() -> keysInUse().isEmpty());
+            return;
+        }
+        sessions.forEach(Session::close);
         sessions.forEach(Session::awaitExit);
         threads.join(JOIN_TIMEOUT);
         log.close(JOIN_TIMEOUT);
+    }
+
+    private List<String> keysInUse() {
+        return sessions.stream().flatMap(Session::leasesInUse).map(Lease::key).toList();
     }
 
     /** Returns the skip reason from a {@code begin} response, or throws the error that the response names. */

@@ -26,6 +26,8 @@ import leasehold.internal.Threads;
  *
  * <p>Unlike a local lock, it can be lost while it is held. Use {@link #hold} to detect that and to get the fencing
  * token. If the store does not respond, {@code tryLock} throws {@link UnavailableException} instead of returning false.
+ * Inside a transaction, the lock is {@linkplain LockOptions#untilCommit kept until the commit}, and {@link #lock}
+ * throws {@link NotAcquiredException} after 30 seconds unless the options set another timeout.
  */
 public final class FencedLock implements Lock {
     private final Connection connection;
@@ -140,6 +142,9 @@ public final class FencedLock implements Lock {
                 keys.add(lock.key);
             } else if (scope.options().covers(options)) {
                 scope.hold().check();
+                if (scope.hold().claim() != null) {
+                    scope.hold().claim().joinTransaction(options.isUntilCommit());
+                }
                 scopes.add(scope);
             } else {
                 throw new NotAcquiredException("nested", "nested lock on \"" + lock.key + "\": a reader cannot upgrade"
@@ -147,9 +152,7 @@ public final class FencedLock implements Lock {
             }
         }
         if (!keys.isEmpty()) {
-            Fields request = keys.size() == 1 ? Fields.op("acquire", keys.get(0))
-                    : Fields.op("acquire_all").with("keys", keys);
-            for (Hold hold : connection.lock(request, keys, options, Hold::new, waiter)) {
+            for (Hold hold : connection.lock(Connection::acquireRequest, keys, options, waiter)) {
                 hold.lease().belongTo(Thread.currentThread());
                 scopes.add(connection.scopes().enter(hold, options));
             }

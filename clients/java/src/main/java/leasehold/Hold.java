@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import leasehold.internal.Fields;
 import leasehold.internal.Lease;
@@ -18,6 +19,8 @@ import leasehold.internal.Lease;
  * }
  * }</pre>
  *
+ * <p>Inside a transaction, a release takes effect after the commit or rollback. See {@link LockOptions#untilCommit}.
+ *
  * <p>A process can be paused right after {@link #check} succeeds, and resume after losing the lock. To guard against
  * this, send {@link #fence} with every write, and have the database reject a token smaller than one it has seen.
  */
@@ -29,8 +32,16 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
 
     private final Session session;
     private final Lease lease;
+    private final AtomicBoolean isReleased = new AtomicBoolean();
+    /** Null unless this is a plain lock, which a transaction can keep after this hold is released. */
+    private final Scopes.Claim claim;
 
     Hold(Session session, Lease lease) {
+        this(session, lease, null);
+    }
+
+    Hold(Session session, Lease lease, Scopes.Claim claim) {
+        this.claim = claim;
         this.session = session;
         this.lease = lease;
     }
@@ -76,12 +87,15 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
 
     /** Releases the lock, even if this thread is interrupted, and returns whether it was still held. */
     public final boolean release() {
-        return lease.end() && sendRelease();
+        return !isReleased.getAndSet(true) && (leaveToTransaction() ? isHeld() : lease.end() && sendRelease());
     }
 
     /** Releases the lock asynchronously, like {@link #release}. Cancelling the future does not stop the release. */
     public final CompletableFuture<Boolean> releaseAsync() {
-        return lease.end() ? sendReleaseAsync() : CompletableFuture.completedFuture(false);
+        if (isReleased.getAndSet(true)) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return !leaveToTransaction() && lease.end() ? sendReleaseAsync() : CompletableFuture.completedFuture(isHeld());
     }
 
     /**
@@ -91,7 +105,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
      */
     @Override
     public final void close() {
-        if (lease.end() && !sendRelease()) {
+        if (!isReleased.getAndSet(true) && (leaveToTransaction() ? !isHeld() : lease.end() && !sendRelease())) {
             throw lostException();
         }
     }
@@ -131,6 +145,27 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
         return lease;
     }
 
+    final Scopes.Claim claim() {
+        return claim;
+    }
+
+    /** Makes later releases do nothing, because a transaction ends the hold. Returns false if it is too late. */
+    final boolean suppressRelease() {
+        return !isReleased.getAndSet(true);
+    }
+
+    private boolean leaveToTransaction() {
+        return claim != null && claim.leave();
+    }
+
+    /** Keeps the client from releasing the lock under work that is about to start, or throws if it is too late. */
+    final void beginWork() {
+        lease.addUsers(1);
+        if (lease.isRecalled()) {
+            throw lostException();
+        }
+    }
+
     final Object call(Fields request) {
         check();
         return session.send(request.with("hold", lease.number())).joinWithin(REQUEST_TIMEOUT);
@@ -144,7 +179,10 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
 
     /** Runs the work and closes the hold when its stage completes, like an asynchronous try-with-resources. */
     final <T> CompletableFuture<T> closeAfter(Function<? super Hold, ? extends CompletionStage<T>> work) {
-        CompletableFuture<T> done = CompletableFuture.completedFuture(this).thenCompose(work);
+        CompletableFuture<T> done = CompletableFuture.completedFuture(this).thenCompose(hold -> {
+            beginWork();
+            return work.apply(hold);
+        });
         return done.handle((value, failure) -> lease.end())
                 .thenCompose(isOpen -> isOpen ? sendReleaseAsync() : CompletableFuture.completedFuture(true))
                 .handle((wasHeld, error) -> {
@@ -180,7 +218,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
             throw lostException();
         }
         try {
-            session.finish(this, request).joinWithin(REQUEST_TIMEOUT);
+            session.finish(lease, request).joinWithin(REQUEST_TIMEOUT);
         } catch (UnavailableException e) {
             // Report a loss, because the hold is gone and the caller cannot retry.
             throw new LostException("lost", what + " \"" + key() + "\" may not have been recorded, so another process"
@@ -189,11 +227,11 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
     }
 
     final boolean sendRelease() {
-        return wasHeld(session.finish(this, Fields.op("release")));
+        return wasHeld(session.finish(lease, Fields.op("release")));
     }
 
     private CompletableFuture<Boolean> sendReleaseAsync() {
-        Call call = session.finish(this, Fields.op("release"));
+        Call call = session.finish(lease, Fields.op("release"));
         return lease.whyLost() == null ? session.toFuture(call, this::wasHeld)
                 : CompletableFuture.completedFuture(false);
     }

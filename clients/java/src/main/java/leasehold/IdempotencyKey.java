@@ -15,9 +15,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import leasehold.LeaseholdException.NoResult;
+import leasehold.internal.AmbientTransaction;
 import leasehold.internal.Bridge;
 import leasehold.internal.Constants;
-import leasehold.internal.Contents;
 import leasehold.internal.Fields;
 import leasehold.internal.Json;
 import leasehold.internal.Problem;
@@ -30,7 +30,7 @@ import leasehold.internal.Threads;
  * immutable, so each option method returns a copy.
  *
  * <pre>{@code
- * String receipt = client.idempotencyKey("webhooks/evt_42").keep(Duration.ofDays(3)).run(hold -> {
+ * String receipt = client.idempotencyKey("webhooks/evt_42").run(hold -> {
  *     hold.check();
  *     return charge("evt_42"); // forward the id, because a crash can repeat the work
  * });
@@ -44,13 +44,14 @@ public final class IdempotencyKey {
     private final String key;
     private final Fields request;
     private final Runnable onReplay;
+    private final boolean isOutsideEffect;
 
     /** Exposes package-private operations to the adapters in other packages. */
     static final class Internals extends Bridge {
-        private final Function<Object, Telemetry> telemetries;
+        private final Function<Object, Connection> connections;
 
-        Internals(Function<Object, Telemetry> telemetries) {
-            this.telemetries = telemetries;
+        Internals(Function<Object, Connection> connections) {
+            this.connections = connections;
         }
 
         @Override
@@ -90,8 +91,14 @@ public final class IdempotencyKey {
         }
 
         @Override
+        public void awaitResult(Object client, Object hold, Object result) {
+            connections.apply(client).scopes().awaitResult((Hold) hold, result);
+        }
+
+        @Override
         protected Telemetry telemetryOrNull(Object client) {
-            return telemetries.apply(client);
+            Connection connection = connections.apply(client);
+            return connection == null ? null : connection.telemetry();
         }
     }
 
@@ -159,11 +166,12 @@ public final class IdempotencyKey {
         T read(String text) throws Exception;
     }
 
-    IdempotencyKey(Connection connection, String key, Fields request, Runnable onReplay) {
+    IdempotencyKey(Connection connection, String key, Fields request, Runnable onReplay, boolean isOutsideEffect) {
         this.connection = connection;
         this.key = key;
         this.request = request;
         this.onReplay = onReplay;
+        this.isOutsideEffect = isOutsideEffect;
     }
 
     // BEGIN options
@@ -195,7 +203,16 @@ public final class IdempotencyKey {
 
     /** Sets a listener to call when the work was already done. It runs before the stored result is returned. */
     public IdempotencyKey onReplay(Runnable listener) {
-        return new IdempotencyKey(connection, key, request, Objects.requireNonNull(listener, "listener"));
+        return new IdempotencyKey(connection, key, request, Objects.requireNonNull(listener, "listener"),
+                isOutsideEffect);
+    }
+
+    /**
+     * Declares that a rollback cannot undo the work, as with a payment or an email. The key may then be used inside a
+     * transaction, and is recorded as soon as the work returns.
+     */
+    public IdempotencyKey outsideEffect() {
+        return new IdempotencyKey(connection, key, request, onReplay, true);
     }
 
     /** Runs the work or returns its stored result, waiting indefinitely while another caller is running it. */
@@ -207,13 +224,14 @@ public final class IdempotencyKey {
      * Runs the work and stores its result, or returns the stored result if the work is already done.
      *
      * <p>If the work throws, the key is freed. If it returns, it is recorded as done even if the thread is interrupted,
-     * so work that stops early must throw.
+     * so work that stops early must throw. If it returns a future, the call waits for it, and a failure frees the key.
      *
      * @param options may set {@code waitAtMost}, {@code ttl}, {@code maxHold} and {@code owner}
      * @throws NotAcquiredException.InProgress if another caller is still running the work when the wait times out
      * @throws LeaseholdException.PayloadMismatch if the key was used with a different payload
      * @throws LostException if the work may not have been recorded, so another caller may repeat it
      * @throws NoResult if the work is done, but its result is unavailable
+     * @throws LeaseholdException.TransactionError inside a transaction, unless the key has {@link #outsideEffect}
      */
     public <E extends Exception> String run(LockOptions options, Leasehold.Block<String, E> work)
             throws E, InterruptedException {
@@ -226,21 +244,46 @@ public final class IdempotencyKey {
         Objects.requireNonNull(serializer, "serializer");
         Objects.requireNonNull(work, "work");
         Threads.checkInterrupt();
+        rejectOpenTransaction();
+        connection.scopes().rejectKept(key);
         connection.scopes().rejectNested(List.of(key), true);
         AtomicReference<Map<String, Object>> done = new AtomicReference<>();
         List<Hold> holds = connection.requestHolds(request.with(options.fields()), List.of(key),
-                options.waitOr(Fields.FOREVER), Hold::new, Call::get, done::set);
+                options.waitOr(Connection.defaultWait()), Hold::new, Call::get, done::set);
         if (holds.isEmpty()) {
             return replay(done.get().get("result"), serializer::read);
         }
         try (Hold hold = holds.get(0)) {
-            T result;
-            try {
-                result = connection.scopes().runInScope(hold, options, work);
-            } catch (NoResult e) {
-                throw notDone(key, e);
-            }
-            return finish(hold, result, serializer);
+            return connection.scopes().runInScope(hold, options, own -> runAndRecord(own, serializer, work));
+        }
+    }
+
+    private <T, E extends Exception> T runAndRecord(Hold hold, Serializer<T> serializer, Leasehold.Block<T, E> work)
+            throws E {
+        T result;
+        try {
+            result = work.apply(hold);
+        } catch (NoResult e) {
+            throw notDone(key, e);
+        }
+        if (result instanceof Nested<?> nested) {
+            nested.failIfHolding();
+        }
+        Throwable failure = connection.scopes().awaitResult(hold, result);
+        if (failure instanceof NoResult inner) {
+            throw notDone(key, inner);
+        }
+        // A failed future reports its own exception to the caller.
+        return failure == null ? finish(hold, result, serializer) : result;
+    }
+
+    private void rejectOpenTransaction() {
+        if (!isOutsideEffect && AmbientTransaction.current() != null) {
+            throw LeaseholdException.of("transaction", new Problem("open", "the work for \"" + key + "\" was not"
+                    + " started, because a rollback of the open transaction would undo it and leave the key done. To"
+                    + " commit the key with the data, put @Idempotent(transaction = true) on the outermost method, or"
+                    + " use `Database.idempotent`. For work that no rollback undoes, such as a payment, use"
+                    + " `idempotencyKey(key).outsideEffect()` or @Idempotent(outsideEffect = true)"), null);
         }
     }
 
@@ -268,6 +311,7 @@ public final class IdempotencyKey {
             Function<? super Hold, ? extends CompletionStage<T>> work) {
         Objects.requireNonNull(serializer, "serializer");
         Objects.requireNonNull(work, "work");
+        rejectOpenTransaction();
         CompletableFuture<T> call = start(options, serializer, hold -> {
             CompletionStage<T> stage = work.apply(hold);
             if (stage instanceof Nested<T> nested) {
@@ -275,12 +319,7 @@ public final class IdempotencyKey {
             }
             return stage;
         });
-        if (!connection.scopes().has(key)) {
-            return call;
-        }
-        connection.log().warnOnce("runAsync was called inside work that holds the same key. The call completes only"
-                + " after that work has finished, so the work must not wait for it", key);
-        return new Nested<>(call);
+        return connection.scopes().has(key) ? new Nested<>(call) : call;
     }
 
     private <T> CompletableFuture<T> start(LockOptions options, Serializer<T> serializer,
@@ -301,14 +340,13 @@ public final class IdempotencyKey {
     private <T> T finish(Hold hold, T result, Serializer<T> serializer) {
         hold.rejectEarlyReturn();
         ResultText stored = ResultText.of(() -> serializer.write(result), false);
-        Contents.warnIfLazy(result, key, connection.log());
         Fields finish = Fields.op("finish");
         try {
             hold.end(stored.text() == null ? finish : finish.with("result", stored.text()), "the work for");
         } catch (NoResult e) {
             throw new NoResult(e.getMessage(), result);
         }
-        if (stored.text() == null) {
+        if (stored.failure() != null) {
             throw withoutResult(result).causedBy(stored.failure());
         }
         return result;
@@ -321,7 +359,7 @@ public final class IdempotencyKey {
         }
         try {
             return reader.read(ResultText.withoutTypes(text));
-        } catch (Exception | LinkageError | StackOverflowError e) {
+        } catch (Throwable e) {
             throw new NoResult("the work for \"" + key + "\" is done, but its stored result could not be read because"
                     + " its type or format has changed. Do not repeat the work", null).causedBy(e);
         }
@@ -329,8 +367,8 @@ public final class IdempotencyKey {
 
     private NoResult withoutResult(Object value) {
         return new NoResult("the work for \"" + key + "\" is done, but its result was not stored because it could not"
-                + " be encoded within " + Constants.MAX_RESULT_BYTES + " bytes. Return a small, simple value, such as"
-                + " the id of the new record", value);
+                + " be encoded exactly within " + Constants.MAX_RESULT_BYTES + " bytes. Return a small, simple value,"
+                + " such as the id of the new record", value);
     }
 
     /** Wraps a nested key's NoResult. Otherwise the caller would think that this key is done, and acknowledge it. */
@@ -340,10 +378,10 @@ public final class IdempotencyKey {
     }
 
     private IdempotencyKey with(String name, Object value) {
-        return new IdempotencyKey(connection, key, request.with(name, value), onReplay);
+        return new IdempotencyKey(connection, key, request.with(name, value), onReplay, isOutsideEffect);
     }
 
     private IdempotencyKey withTime(String name, Duration time) {
-        return new IdempotencyKey(connection, key, request.withTime(name, time), onReplay);
+        return new IdempotencyKey(connection, key, request.withTime(name, time), onReplay, isOutsideEffect);
     }
 }

@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.ReadWriteLock;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import leasehold.answers.Frozen;
@@ -28,7 +27,6 @@ import leasehold.internal.Fields;
 import leasehold.internal.Json;
 import leasehold.internal.Log;
 import leasehold.internal.Program;
-import leasehold.internal.Telemetry;
 import leasehold.internal.Threads;
 
 /**
@@ -43,7 +41,7 @@ public final class Leasehold implements AutoCloseable {
     private final Connection connection;
 
     static {
-        Bridge.install(new IdempotencyKey.Internals(client -> ((Leasehold) client).telemetry()));
+        Bridge.install(new IdempotencyKey.Internals(client -> ((Leasehold) client).connection));
     }
 
     /** Work that runs under a lock and returns a result. */
@@ -111,8 +109,7 @@ public final class Leasehold implements AutoCloseable {
     /** Acquires all the given keys or none, waiting if necessary. These calls never deadlock with each other. */
     public Holds acquireAll(Collection<String> keys, LockOptions options) throws InterruptedException {
         Threads.checkInterrupt();
-        List<String> all = List.copyOf(keys);
-        return new Holds(connection.lock(Fields.op("acquire_all").with("keys", all), all, options, Hold::new,
+        return new Holds(connection.lock(all -> Fields.op("acquire_all").with("keys", all), List.copyOf(keys), options,
                 Call::get));
     }
 
@@ -123,7 +120,8 @@ public final class Leasehold implements AutoCloseable {
 
     /**
      * Acquires a lock, runs the work, releases the lock and returns the work's result. The lock belongs to this thread,
-     * so waits inside the work take part in deadlock detection.
+     * so waits inside the work take part in deadlock detection. If the work returns a future, the call waits for it.
+     * A reactive result such as a {@code Mono} has not started, and is rejected.
      * <pre>{@code
      * String receipt = client.withLock("orders/42", options, hold -> ship(hold.fence()));
      * }</pre>
@@ -133,7 +131,7 @@ public final class Leasehold implements AutoCloseable {
     public <T, E extends Exception> T withLock(String key, LockOptions options, Block<T, E> work)
             throws E, InterruptedException {
         try (Hold hold = acquire(key, options)) {
-            return connection.scopes().runInScope(hold, options, work);
+            return connection.scopes().runBlock(hold, options, work);
         }
     }
 
@@ -219,7 +217,7 @@ public final class Leasehold implements AutoCloseable {
     public <T, E extends Exception> T withAny(Collection<String> keys, LockOptions options, Block<T, E> work)
             throws E, InterruptedException {
         try (Hold hold = acquireAny(keys, options)) {
-            return connection.scopes().runInScope(hold, options, work);
+            return connection.scopes().runBlock(hold, options, work);
         }
     }
 
@@ -237,7 +235,7 @@ public final class Leasehold implements AutoCloseable {
 
     /** Returns an idempotency key, which runs work once and stores its result. This does not send a request. */
     public IdempotencyKey idempotencyKey(String key) {
-        return new IdempotencyKey(connection, key, Fields.op("idempotent", key), () -> { });
+        return new IdempotencyKey(connection, key, Fields.op("idempotent", key), () -> { }, false);
     }
 
     /** Returns a re-entrant, exclusive lock for a key. This does not acquire it or send a request. */
@@ -272,8 +270,7 @@ public final class Leasehold implements AutoCloseable {
     /** Waits until this process is elected leader, and publishes its address to observers. See {@link Leader}. */
     public Leader campaign(String key, String address, LockOptions options) throws InterruptedException {
         Threads.checkInterrupt();
-        return connection.lock(Fields.op("campaign", key), List.of(key), options.note(address), Leader::new, Call::get)
-                .get(0);
+        return connection.campaign(key, options.note(address));
     }
 
     /** Returns an election's current leader, if any. The leader's note is its address. */
@@ -302,7 +299,7 @@ public final class Leasehold implements AutoCloseable {
         Threads.checkInterrupt();
         connection.scopes().rejectNestedJob(key);
         Fields request = Fields.op("begin", key).with(schedule.fields()).with(options.fields());
-        return connection.begin(request, key, options.waitOr(Duration.ZERO), schedule.onSkip());
+        return connection.begin(request, key, options, schedule.onSkip());
     }
 
     /** Runs work once for a version, or waits while another process does. Returns only when the version is done. */
@@ -328,11 +325,6 @@ public final class Leasehold implements AutoCloseable {
      */
     public void bindToThread(Hold hold) {
         connection.scopes().bind(hold);
-    }
-
-    /** Adds a listener for adapters. A thread calls it just before releasing a hold or recording its work. */
-    public void onRelease(Consumer<Hold> listener) {
-        connection.onRelease(Objects.requireNonNull(listener, "listener"));
     }
 
     /** Runs a job if it is due, and returns whether it ran. Does not wait if another process is running the job. */
@@ -446,9 +438,10 @@ public final class Leasehold implements AutoCloseable {
 
     /**
      * Closes the client, failing all waits and signalling to every holder that its lock is lost. Holders have three
-     * seconds to stop and release, and a job that finishes in that time can still be recorded. The child process then
-     * releases the rest, for as long as the store makes progress, and an error is logged if locks may stay until their
-     * TTL expires. Returns once the child and the client's threads have exited, unless a listener or the logger blocks.
+     * seconds to stop and release, and a job that finishes in that time can still be recorded. A block that still runs
+     * then keeps its lock until it returns or the TTL expires, as does another thread with a {@link FencedLock}. The
+     * client logs an error and closes in the background. Otherwise the call returns once the child process has released
+     * the remaining locks and the client's threads have exited, unless a listener or the logger blocks.
      */
     @Override
     public void close() {
@@ -469,10 +462,6 @@ public final class Leasehold implements AutoCloseable {
     /** Returns how many of this client's holds are neither released nor lost. This does not send a request. */
     public int openHolds() {
         return connection.openHolds();
-    }
-
-    Telemetry telemetry() {
-        return connection.telemetry();
     }
 
     private Map<String, Object> history(String key, String name, Instant time) {
@@ -497,6 +486,7 @@ public final class Leasehold implements AutoCloseable {
         private CredentialsProvider credentials;
         private Duration responseTimeout = Duration.ofSeconds(1);
         private System.Logger logger;
+        private boolean failureMessages;
         private LongSupplier wallClock = System::currentTimeMillis;
 
         private Builder() {
@@ -536,6 +526,12 @@ public final class Leasehold implements AutoCloseable {
         /** Sets what the history records: locks and job runs if true, or nothing if false. Default: only job runs. */
         public Builder history(boolean isKept) {
             settings = settings.with("history", isKept);
+            return this;
+        }
+
+        /** Sets whether a failed job stores its exception's message, which may contain secrets. Default: false. */
+        public Builder failureMessages(boolean areStored) {
+            failureMessages = areStored;
             return this;
         }
 
@@ -593,8 +589,8 @@ public final class Leasehold implements AutoCloseable {
         /** Starts the child process, which validates the URL but does not connect to a server yet. */
         public Leasehold open() {
             Program found = Program.find(program, cacheDir);
-            return new Leasehold(new Connection(
-                    new Session.Settings(found, settings, responseTimeout, wallClock, credentials), new Log(logger)));
+            return new Leasehold(new Connection(new Session.Settings(found, settings, responseTimeout, wallClock,
+                    credentials, failureMessages), new Log(logger)));
         }
     }
 }

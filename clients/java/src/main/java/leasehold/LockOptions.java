@@ -13,14 +13,16 @@ import leasehold.internal.Fields;
  * }</pre>
  */
 public final class LockOptions {
-    private static final LockOptions DEFAULTS = new LockOptions(Fields.NONE, null);
+    private static final LockOptions DEFAULTS = new LockOptions(Fields.NONE, null, true);
 
     private final Fields fields;
     private final Duration wait;
+    private final boolean isUntilCommit;
 
-    private LockOptions(Fields fields, Duration wait) {
+    private LockOptions(Fields fields, Duration wait, boolean isUntilCommit) {
         this.fields = fields;
         this.wait = wait;
+        this.isUntilCommit = isUntilCommit;
     }
 
     /** Returns the default options: an exclusive lock with a TTL of 30 seconds. */
@@ -28,14 +30,25 @@ public final class LockOptions {
         return DEFAULTS;
     }
 
-    /** Sets the wait timeout. Zero makes one attempt. By default, a lock waits indefinitely and a job does not wait. */
+    /**
+     * Sets the wait timeout. Zero makes one attempt. By default, a job does not wait, and a lock waits indefinitely, or
+     * for 30 seconds inside a transaction.
+     */
     public LockOptions waitAtMost(Duration time) {
-        return new LockOptions(fields, Fields.bounded("wait", time));
+        return new LockOptions(fields, Fields.bounded("wait", time), isUntilCommit);
     }
 
     /** Waits indefinitely, even while the store is unreachable. */
     public LockOptions waitForever() {
         return waitAtMost(Fields.FOREVER);
+    }
+
+    /**
+     * Sets whether a lock or job run inside a Spring transaction or a fenced transaction is kept until the commit or
+     * rollback, which is the default. Pass false to release or record it at once if it guards no rows.
+     */
+    public LockOptions untilCommit(boolean isKept) {
+        return new LockOptions(fields, wait, isKept);
     }
 
     // BEGIN options
@@ -127,11 +140,15 @@ public final class LockOptions {
 
     LockOptions without(String name) {
         return new LockOptions(only(fields.names().filter(each -> !each.equals(name)).toArray(String[]::new)).fields,
-                wait);
+                wait, isUntilCommit);
     }
 
     Duration waitOr(Duration defaultWait) {
         return wait == null ? defaultWait : wait;
+    }
+
+    boolean isUntilCommit() {
+        return isUntilCommit;
     }
 
     boolean isExclusive() {
@@ -151,10 +168,10 @@ public final class LockOptions {
     }
 
     private LockOptions with(String name, Object value) {
-        return new LockOptions(fields.with(name, value), wait);
+        return new LockOptions(fields.with(name, value), wait, isUntilCommit);
     }
 
     private LockOptions withTime(String name, Duration time) {
-        return new LockOptions(fields.withTime(name, time), wait);
+        return new LockOptions(fields.withTime(name, time), wait, isUntilCommit);
     }
 }

@@ -2,9 +2,12 @@ package leasehold;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import leasehold.internal.AmbientTransaction;
 import leasehold.internal.Fields;
 import leasehold.internal.Lease;
 
@@ -27,24 +30,56 @@ public final class Run extends Hold {
     /** How many characters of a failure reason are sent. The child truncates it further. */
     private static final int MAX_REASON_LENGTH = 4000;
 
+    private final Connection connection;
+    private final boolean isUntilCommit;
     private volatile boolean hasSucceeded;
+
+    /** A success that is recorded only if the transaction commits, because a rollback undoes the work. */
+    private final class PendingSuccess implements AmbientTransaction.Participant {
+        @Override
+        public void check() {
+            Run.this.check();
+        }
+
+        @Override
+        public void afterCompletion(AmbientTransaction transaction) {
+            try {
+                end(transaction.isCommitted() ? Fields.op("end").with("ok", true)
+                        : Fields.op("end").with("ok", false).with("failure_reason", "its transaction did not commit"));
+            } catch (LeaseholdException e) {
+                connection.log().error("the outcome of job \"" + key() + "\" was not recorded, so it may run again", e);
+            }
+        }
+    }
 
     /** Starts the next run of a job. */
     interface Source {
         Optional<Run> begin() throws InterruptedException;
     }
 
-    Run(Session session, Lease lease) {
+    Run(Session session, Lease lease, Connection connection, boolean isUntilCommit) {
         super(session, lease);
+        this.connection = connection;
+        this.isUntilCommit = isUntilCommit;
     }
 
     /**
-     * Records the run as successful and releases the lock. This works even while the client is closing.
+     * Records the run as successful and releases the lock. This works even while the client is closing. Inside a
+     * transaction, it takes effect {@linkplain LockOptions#untilCommit at the commit}, and a rollback fails the run.
      *
      * @throws LostException if the success may not have been recorded, so the job may run again elsewhere
      */
     public void succeed() {
-        end(Fields.op("end").with("ok", true));
+        AmbientTransaction transaction = isUntilCommit ? AmbientTransaction.current() : null;
+        if (transaction == null) {
+            end(Fields.op("end").with("ok", true));
+        } else if (isHeld() && suppressRelease()) {
+            connection.scopes().bind(this);
+            transaction.add(new PendingSuccess());
+        } else {
+            release();
+            throw lostException();
+        }
         hasSucceeded = true;
     }
 
@@ -59,25 +94,38 @@ public final class Run extends Hold {
     }
 
     /**
-     * Records the run as failed and releases the lock. The class of {@code cause} and the first line of its message
-     * appear in the job's status and history.
+     * Records the run as failed and releases the lock. The job's status and history show the class of {@code cause},
+     * where it was thrown, and the classes of its causes. See also {@link Leasehold.Builder#failureMessages}.
      */
     public void fail(Throwable cause) {
         end(Fields.op("end").with("ok", false).with("failure_reason", describe(cause)));
     }
 
-    private static String describe(Throwable cause) {
+    private String describe(Throwable cause) {
         if (cause == null) {
             return "";
         }
+        String text = session().storesFailureMessages() ? withMessage(cause) : withoutMessage(cause);
+        // Encoding replaces unpaired surrogates, which the child would reject.
+        return new String(text.substring(0, Math.min(text.length(), MAX_REASON_LENGTH)).getBytes(UTF_8), UTF_8);
+    }
+
+    private static String withoutMessage(Throwable failure) {
+        String place = Stream.of(failure.getStackTrace()).limit(1).filter(frame -> frame.getFileName() != null)
+                .map(frame -> " at " + frame.getFileName()
+                        + (frame.getLineNumber() > 0 ? ":" + frame.getLineNumber() : "")).findAny().orElse("");
+        return failure.getClass().getName() + place + chainOf(failure).stream().skip(1)
+                .map(cause -> ", caused by " + cause.getClass().getName()).collect(Collectors.joining());
+    }
+
+    private static String withMessage(Throwable cause) {
         String text = cause.getClass().getName();
         try {
             text += ": " + Objects.toString(cause.getMessage(), "");
         } catch (RuntimeException | StackOverflowError e) {
             text += ": (its getMessage method threw " + e.getClass().getName() + ")";
         }
-        // Encoding replaces unpaired surrogates, which the child would reject.
-        return new String(text.substring(0, Math.min(text.length(), MAX_REASON_LENGTH)).getBytes(UTF_8), UTF_8);
+        return text;
     }
 
     /** Runs the work, retrying with new runs from {@code source} until it succeeds or no retries are left. */
@@ -137,10 +185,14 @@ public final class Run extends Hold {
         }
     }
 
-    /** The search is bounded because a cause chain can be cyclic. */
     private static boolean isInterrupt(Throwable failure) {
-        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSE_DEPTH)
-                .anyMatch(InterruptedException.class::isInstance);
+        return chainOf(failure).stream().anyMatch(InterruptedException.class::isInstance);
+    }
+
+    /** Returns the failure and its causes. The search is bounded because a cause chain can be cyclic. */
+    private static List<Throwable> chainOf(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSE_DEPTH).distinct()
+                .toList();
     }
 
     private void end(Fields result) {

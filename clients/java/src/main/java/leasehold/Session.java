@@ -14,7 +14,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -49,7 +48,7 @@ final class Session {
     private final Telemetry telemetry;
     /** Keys of lost holds, queued until {@link #reportLosses} knows which child should count them. */
     private final Queue<String> losses = new ConcurrentLinkedQueue<>();
-    private final Consumer<Hold> onRelease;
+    private final boolean storesFailureMessages;
     private final LongSupplier wallClock;
     private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
@@ -78,14 +77,14 @@ final class Session {
 
     /** The settings shared by all of a client's children. {@code credentials} may be null. */
     record Settings(Program program, Fields open, Duration responseTimeout, LongSupplier wallClock,
-            CredentialsProvider credentials) {
+            CredentialsProvider credentials, boolean storesFailureMessages) {
     }
 
-    private Session(Settings settings, Telemetry telemetry, ThreadSet threads, Consumer<Hold> onRelease) {
+    private Session(Settings settings, Telemetry telemetry, ThreadSet threads) {
         pipe = new Pipe(settings.program(), LeaseholdException::of);
         this.telemetry = telemetry;
         log = telemetry.log();
-        this.onRelease = onRelease;
+        storesFailureMessages = settings.storesFailureMessages();
         wallClock = settings.wallClock();
         this.threads = threads;
         signals = new Signals(threads);
@@ -97,8 +96,8 @@ final class Session {
      * Starts a child without waiting for it. The store URL is sent through the pipe, because any user can read a
      * process's arguments.
      */
-    static Session start(Settings settings, Telemetry telemetry, ThreadSet threads, Consumer<Hold> onRelease) {
-        Session session = new Session(settings, telemetry, threads, onRelease);
+    static Session start(Settings settings, Telemetry telemetry, ThreadSet threads) {
+        Session session = new Session(settings, telemetry, threads);
         session.pipe.send(Fields.op("open").with("protocol", PROTOCOL).with(settings.open()), session::open);
         session.pipe.withholdRequests();
         if (settings.credentials() != null) {
@@ -143,6 +142,10 @@ final class Session {
         String version = Objects.toString(opened.get("version"), "unknown");
         return Program.isSupported(version) ? null : pipe.unusable("is too old (version " + version
                 + ", but this client needs " + Program.MIN_VERSION + " or later)");
+    }
+
+    boolean storesFailureMessages() {
+        return storesFailureMessages;
     }
 
     boolean hasEnded() {
@@ -205,11 +208,6 @@ final class Session {
         });
     }
 
-    Call finish(Hold hold, Fields request) {
-        onRelease.accept(hold);
-        return finish(hold.lease(), request);
-    }
-
     /** Sends {@code release}, {@code end} or {@code finish} for a finished lease, even if the client is closed. */
     Call finish(Lease lease, Fields request) {
         Call call = Call.of(pipe, calls, request);
@@ -265,12 +263,26 @@ final class Session {
         return (int) leases.values().stream().filter(lease -> !lease.hasEnded() && lease.whyLost() == null).count();
     }
 
-    /** Waits for the work under recalled holds to stop, and then tells the child to release the rest and exit. */
-    void close(long untilNanos) {
+    /** Waits for the work under recalled holds to stop. */
+    void awaitReleases(long untilNanos) {
         for (Lease lease : leases.values()) {
             long left = pipe.hasEnded() ? 0 : untilNanos - System.nanoTime();
             Threads.uninterruptibly(Duration.ofNanos(left), lease::awaitRelease);
         }
+    }
+
+    Stream<Lease> leasesInUse() {
+        return pipe.hasEnded() ? Stream.empty() : leases.values().stream().filter(Lease::isInUse);
+    }
+
+    /** Releases the holds that no running block relies on. */
+    void releaseUnused() {
+        leases.values().stream().filter(lease -> !lease.isInUse() && !lease.hasEnded())
+                .forEach(lease -> finish(lease, Fields.op("release")));
+    }
+
+    /** Tells the child to release all remaining holds and exit. */
+    void close() {
         // The child releases other holds in bulk, but it would record an unreleased run as "died".
         leases.values().stream().filter(Lease::isRun).forEach(lease -> finish(lease, Fields.op("release")));
         pipe.close();

@@ -35,7 +35,6 @@ class ReadmeTest {
                 import org.springframework.transaction.support.*;
 
                 class Commit {
-                    %s
                     public static void main(String[] args) throws Exception {
                         Leasehold client = Leasehold.builder().store(args[0])
                                 .responseTimeout(java.time.Duration.ofMinutes(1)).open();
@@ -47,21 +46,16 @@ class ReadmeTest {
                             }
                         };
                         var transaction = manager.getTransaction(null);
-                        lockUntilCompletion(client, "accounts/7");
-                        lockUntilCompletion(client, "accounts/7");
+                        client.runWithLock("accounts/7", hold -> { });
+                        client.runWithLock("accounts/7", hold -> { });
                         manager.commit(transaction);
                         count.run();
-                        try {
-                            lockUntilCompletion(client, "accounts/7");
-                        } catch (IllegalStateException outsideATransaction) {
-                            count.run();
-                        }
                     }
-                }""".formatted(block("registerSynchronization")));
+                }""");
         Process program = site.start(Site.java("-cp", System.getProperty("java.class.path"), source.toString(),
                 site.url()));
         assertEquals(0, site.end(program));
-        assertEquals(List.of("1", "0", "0"), program.inputReader().lines().toList());
+        assertEquals(List.of("1", "0"), program.inputReader().lines().toList());
     }
 
     @Test

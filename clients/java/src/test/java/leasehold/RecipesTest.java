@@ -49,8 +49,8 @@ class RecipesTest {
             assertEquals("no-result", assertThrows(LeaseholdException.class, () -> id.run(hold -> result)).problem());
             assertEquals("no-result", assertThrows(LeaseholdException.class, () -> id.run(NEVER)).problem());
         }
-        assertNull(client.idempotencyKey("null").run(hold -> null));
-        assertNull(client.idempotencyKey("null").run(NEVER));
+        assertNull(client.idempotencyKey("empty").run(hold -> null));
+        assertNull(client.idempotencyKey("empty").run(NEVER));
     }
 
     @Test

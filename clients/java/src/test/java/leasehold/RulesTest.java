@@ -197,17 +197,18 @@ class RulesTest {
         Background<Hold> waiting = site.later(() -> child.client().acquire("other"));
         child.expect("acquire");
         long start = System.nanoTime();
-        site.later(() -> {
+        Background<Void> closing = site.later(() -> {
             child.client().close();
             return null;
         });
         assertEquals("closed", assertThrows(LeaseholdException.class, waiting::end).problem());
         child.expect("cancel");
-        // The child releases the locks in bulk.
-        child.expect("eof");
+        closing.end();
         assertTrue(System.nanoTime() - start >= 3e9, "the work had no time to stop");
         Site.await(lost.get());
         stopped.complete(null);
+        child.answer(child.expect("release"), "true");
+        child.expect("eof");
         assertTrue(assertThrows(LostException.class, block::end).getMessage().contains("its client was closed"));
         assertEquals("closed", assertThrows(LeaseholdException.class, () -> child.client().tryAcquire("k")).problem());
     }

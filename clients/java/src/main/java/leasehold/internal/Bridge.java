@@ -35,6 +35,9 @@ public abstract class Bridge {
 
     public abstract RuntimeException notDone(String key, RuntimeException inner);
 
+    /** Waits under a {@code Hold} for a result that is a future, and rejects work that has not started. */
+    public abstract void awaitResult(Object client, Object hold, Object result);
+
     protected abstract Telemetry telemetryOrNull(Object client);
 
     /** Returns the client's telemetry. If a test has mocked the client, returns that of a closed client. */

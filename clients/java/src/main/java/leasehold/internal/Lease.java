@@ -27,6 +27,8 @@ public final class Lease {
     private boolean hasEnded;
     private boolean isRecalled;
     private boolean mayKnowOfLoss;
+    /** How many blocks and transactions rely on the lock. Closing the client does not release it under them. */
+    private int users;
     /** Cleared on loss or release, because the thread is the weak key of a map that references this lease. */
     private Thread owner;
 
@@ -61,6 +63,14 @@ public final class Lease {
     /** Marks the thread as the only one that can release the hold, so the hold is lost if that thread exits. */
     public synchronized void belongTo(Thread thread) {
         owner = thread;
+    }
+
+    public synchronized void addUsers(int change) {
+        users += change;
+    }
+
+    public synchronized boolean isInUse() {
+        return users > 0 && !hasEnded;
     }
 
     /** Updates the deadline, unless it has already passed, because a loss is final. */
@@ -116,6 +126,9 @@ public final class Lease {
     /** Signals a loss because the client is closing. The child still has the hold. */
     public synchronized void recall() {
         isRecalled |= left(clock.get()) > 0;
+        if (owner != null && owner != Thread.currentThread() && owner.isAlive()) {
+            users++;
+        }
         lose("its client was closed");
     }
 

@@ -3,9 +3,7 @@ package leasehold.internal;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 /** Logs on a dedicated thread. If the logger blocks, messages are dropped and no hold is affected. */
 public final class Log {
     private final Logger logger;
-    private final Set<String> warnings = ConcurrentHashMap.newKeySet();
     private final ThreadSet threads = new ThreadSet();
     private final ExecutorService thread = new ThreadPoolExecutor(0, 1, 10, TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(1000), work -> threads.create("log", work),
@@ -31,13 +28,6 @@ public final class Log {
             default -> Level.INFO;
         };
         thread.execute(() -> logger().log(level, text));
-    }
-
-    /** Logs each distinct warning once, naming the first key that triggered it. */
-    public void warnOnce(String text, String key) {
-        if (warnings.add(text)) {
-            write("warn", text + " (key \"" + key + "\")");
-        }
     }
 
     public void error(String text, Throwable cause) {

@@ -6,7 +6,7 @@ import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** An idempotency key's result in its stored form. If it cannot be stored, it has a failure and no text. */
+/** An idempotency key's result in its stored form. If it cannot be stored, it has no text. */
 public record ResultText(String text, Throwable failure) {
     /** The header line in which other languages record a result's types. Java gets the type from the caller. */
     private static final Pattern TYPES = Pattern.compile("leasehold-result/(\\d+)(?: [^\\n]*)?\\n");
@@ -14,6 +14,11 @@ public record ResultText(String text, Throwable failure) {
     /** The reading half of a serializer. */
     public interface Reader<T> {
         T read(String text) throws Exception;
+    }
+
+    /** Thrown by a serializer if a replay would differ from the result. Only the replays then fail. */
+    public static final class NotReplayable extends Exception {
+        private static final long serialVersionUID = 1L;
     }
 
     /** Serializes a result and captures any failure, because the finished work must still be recorded as done. */
@@ -29,7 +34,9 @@ public record ResultText(String text, Throwable failure) {
                         + " the reserved prefix leasehold-result/");
             }
             return new ResultText(text, null);
-        } catch (Exception | LinkageError | StackOverflowError e) {
+        } catch (NotReplayable e) {
+            return new ResultText(null, null);
+        } catch (Throwable e) {
             return new ResultText(null, e);
         }
     }

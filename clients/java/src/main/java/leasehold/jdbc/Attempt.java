@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.stream.BaseStream;
@@ -27,17 +26,18 @@ import leasehold.LeaseholdException;
 import leasehold.LockOptions;
 import leasehold.LostException;
 import leasehold.NotAcquiredException;
+import leasehold.internal.AmbientTransaction;
 import leasehold.internal.Bridge;
-import leasehold.internal.Contents;
 import leasehold.internal.Fields;
 import leasehold.internal.ResultText;
+import leasehold.internal.Unfinished;
 
 /** One call on a {@link Database}, following the steps in crates/operations/TRANSACTIONS.md. */
 final class Attempt<T> {
     private static final Pattern MISSING_ID = Pattern.compile(Sql.RULES.missingIdPattern());
     private static final Bridge BRIDGE = Bridge.get();
-    private static final List<Class<?>> LAZY = List.of(Future.class, CompletionStage.class, Flow.Publisher.class,
-            BaseStream.class, Iterator.class, ResultSet.class);
+    private static final List<Class<?>> LAZY = List.of(Future.class, CompletionStage.class, BaseStream.class,
+            Iterator.class, ResultSet.class);
 
     private final Leasehold client;
     /** Both the id and the serializer are null for a transaction without an id. */
@@ -51,6 +51,8 @@ final class Attempt<T> {
     private final Statements statements;
     private final List<FencedLock> locks = new ArrayList<>();
     private List<Hold> holds;
+    /** Keeps the plain locks that the work takes. Null if a framework manages the transaction. */
+    private AmbientTransaction ambient;
     private ResultText stored = new ResultText(null, null);
     private boolean isCommitting;
 
@@ -60,7 +62,8 @@ final class Attempt<T> {
         this.id = id;
         this.serializer = serializer;
         this.keys = List.copyOf(keys).stream().distinct().toList();
-        this.options = options;
+        // These locks guard this transaction, not one that the caller has open on another connection.
+        this.options = options.untilCommit(false);
         Fields ofId = id == null ? Fields.NONE : BRIDGE.fieldsOfId(id);
         Fields ofLock = BRIDGE.fieldsOfOptions(options);
         ids = Stream.ofNullable((String) ofId.get("key")).toList();
@@ -93,6 +96,7 @@ final class Attempt<T> {
             lock();
             statements.rejectOpenTransaction(adapter);
             Transaction transaction = new Transaction(adapter.begin(), holds);
+            ambient = adapter instanceof DriverAdapter ? AmbientTransaction.begin() : null;
             done = lookUp(transaction);
             if (done == null) {
                 return workAndCommit(adapter, transaction, work);
@@ -101,6 +105,9 @@ final class Attempt<T> {
             try {
                 adapter.end();
             } finally {
+                if (ambient != null) {
+                    ambient.complete();
+                }
                 locks.forEach(lock -> DriverAdapter.ignoringFailure(lock::unlock));
             }
         }
@@ -179,6 +186,9 @@ final class Attempt<T> {
     private void checkHolds(boolean hasWorked) {
         try {
             holds.forEach(Hold::check);
+            if (ambient != null) {
+                ambient.check();
+            }
         } catch (LostException e) {
             throw statements.lost(hasWorked, e);
         }
@@ -187,13 +197,10 @@ final class Attempt<T> {
     private void rejectLazy(Object result) {
         if (result instanceof CompletableFuture<?> future && future.isDone()) {
             rejectLazy(future.join());
-            return;
+        } else if (result != null) {
+            require(LAZY.stream().noneMatch(type -> type.isInstance(result))
+                    && !Unfinished.isReactive(result.getClass()), "unfinished", "a " + result.getClass().getName());
         }
-        for (Object part : Contents.of(result)) {
-            boolean isLazy = part == result && LAZY.stream().anyMatch(type -> type.isInstance(part));
-            require(!isLazy && !Contents.isPending(part), "unfinished", "a " + part.getClass().getName());
-        }
-        Contents.warnIfLazy(result, all.get(0), BRIDGE.telemetry(client).log());
     }
 
     private void commit(Adapter adapter, T result) throws SQLException {
@@ -206,6 +213,9 @@ final class Attempt<T> {
                 statements.after(stored.text());
                 isCommitting = true;
             });
+            if (ambient != null) {
+                ambient.markCommitted();
+            }
         } catch (SQLException | RuntimeException e) {
             if (isCommitting && !adapter.knowsOutcome(e)) {
                 statements.classifyCommitError(e);

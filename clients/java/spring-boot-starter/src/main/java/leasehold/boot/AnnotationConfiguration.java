@@ -56,8 +56,8 @@ class AnnotationConfiguration {
     static class WithTransactions {
         @Bean
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static Transactions leaseholdTransactions(BeanFactory beans) {
-            return new Transactions(beans);
+        static Transactions leaseholdTransactions() {
+            return new Transactions();
         }
     }
 }

@@ -53,7 +53,8 @@ class ClientConfiguration {
             ObjectProvider<CredentialsProvider> providers) {
         reportUnbound(environment);
         Address address = address(properties, Binder.get(environment));
-        Leasehold.Builder builder = Leasehold.builder().store(address.url());
+        Leasehold.Builder builder = Leasehold.builder().store(address.url())
+                .failureMessages(properties.failureMessages());
         if (properties.history() != null) {
             builder.history(properties.history());
         }

@@ -41,7 +41,7 @@ final class EffectInterceptor extends Interceptor {
         String name = plan.id() == null ? null
                 : plan.id().key().of(call.getThis(), call.getArguments(), beans, false).get(0);
         IdempotencyKey id = name == null ? null : idOf(name, plan.id(), call, method);
-        List<String> keys = plan.lock() == null ? List.of() : plan.lock().keysOf(call, method, beans);
+        List<String> keys = plan.lock() == null ? List.of() : plan.lock().keysOf(call, beans);
         if (plan.fenced() != null && LockedInterceptor.HAS_HIBERNATE) {
             CachedEntities.refuse(method);
         }
@@ -95,7 +95,7 @@ final class EffectInterceptor extends Interceptor {
     private Object proceed(List<Hold> holds, MethodInvocation call, Method method) {
         try {
             Object result = CurrentHold.proceedUnder(holds, call);
-            Results.checkFinished(method, result, true, plans.warnings());
+            Results.checkFinished(method, result);
             return result;
         } catch (RuntimeException | Error e) {
             throw e;

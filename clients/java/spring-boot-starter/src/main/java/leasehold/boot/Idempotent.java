@@ -46,6 +46,12 @@ public @interface Idempotent {
      */
     boolean transaction() default false;
 
+    /**
+     * Whether the work is something that no rollback undoes, such as a payment or an email. Only such a method may be
+     * called inside an open transaction. Its id is recorded as soon as it returns.
+     */
+    boolean outsideEffect() default false;
+
     /** SpEL to evaluate when the work was already done, such as <code>&#64;audit.repeated(#id)</code>. */
     String onReplay() default "";
 

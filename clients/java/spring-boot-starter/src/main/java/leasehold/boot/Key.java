@@ -9,10 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import leasehold.internal.boot.Warnings;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.context.expression.MethodBasedEvaluationContext;
@@ -29,6 +28,7 @@ import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.Elvis;
 import org.springframework.expression.spel.ast.InlineList;
+import org.springframework.expression.spel.ast.Literal;
 import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.StringLiteral;
 import org.springframework.expression.spel.ast.Ternary;
@@ -45,27 +45,22 @@ import org.springframework.util.ObjectUtils;
 final class Key {
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
     private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
-    /** Triggers a warning for a null, an identity hash, a nested collection, or a collection that SpEL has joined. */
-    private static final Pattern SUSPICIOUS = Pattern.compile("null(?![a-z])|@[0-9a-f]{6}|[ =\\[][\\[{][^]}]*,|,\\S");
+    /** Matches a class name and a hash, as {@code Object.toString} prints them. */
+    private static final Pattern HASH =
+            Pattern.compile("(\\[[BCDFIJSZ]|\\[L[\\w.$]++;|(?<![\\w.$])[\\w.$]++)@[0-9a-f]{1,8}\\b");
 
     private final Method method;
     private final String source;
     private final Form form;
-    private final Warnings warnings;
     /** Each part is a {@link String} or a {@link SpelNode}. */
     private final List<Object> parts = new ArrayList<>();
 
     /** Where the expression is written: in {@link Locked#key}, {@link Locked#keys} or {@link Idempotent#key}. */
     enum Form { KEY, KEYS, ID }
 
-    Key(Method method, String annotated, PropertyResolver properties) {
-        this(method, annotated, properties, Form.KEY, new Warnings());
-    }
-
-    Key(Method method, String annotated, PropertyResolver properties, Form form, Warnings warnings) {
+    Key(Method method, String annotated, PropertyResolver properties, Form form) {
         this.method = method;
         this.form = form;
-        this.warnings = warnings;
         source = properties.resolveRequiredPlaceholders(annotated);
         if (source.isBlank()) {
             throw new IllegalArgumentException("its key is empty. Use a string or an expression");
@@ -82,9 +77,15 @@ final class Key {
         } else {
             addText(source);
         }
-        if (form == Form.ID && method.getParameterCount() > 0 && parts.stream().allMatch(String.class::isInstance)) {
+        if (form == Form.ID && method.getParameterCount() > 0
+                && parts.stream().allMatch(part -> part instanceof String || part instanceof Literal)) {
             throw new IllegalArgumentException("its key is the same for all calls, so only the first would run. Include"
                     + " the message id, as in payments/#{#id}");
+        }
+        if (form == Form.KEY && parts.stream().anyMatch(part -> part instanceof SpelNode node && listSize(node) > 1)) {
+            throw new IllegalArgumentException("its key has an inline list, which would be one composite key, so [a, b]"
+                    + " would not exclude [b, a]. To lock each element, write keys = {\"#a\", \"#b\"}. For one"
+                    + " composite key, write {#a, #b}.toString()");
         }
     }
 
@@ -132,13 +133,11 @@ final class Key {
         }
         Collection<?> elements = elementsOf(value);
         // An array has no useful toString(), so a list that contains one cannot be a composite key.
-        if (form != Form.KEYS && isInlineList(node)
+        if (form != Form.KEYS && listSize(node) > 0
                 && (elements == null || elements.stream().noneMatch(ObjectUtils::isArray))) {
-            if (form == Form.KEY && elements != null && elements.size() > 1) {
-                warnings.once("The key \"" + source + "\" of " + Plans.nameOf(method) + " has an inline list, which"
-                        + " is locked as one composite key, so [a, b] does not exclude [b, a] or [a, c]. To lock each"
-                        + " element, move the expression to `keys`. To keep the same composite key without this"
-                        + " warning, add .toString() to the list, as in {#a, #b}.toString()");
+            if (form == Form.KEY && elements != null && elements.stream().anyMatch(Collection.class::isInstance)) {
+                throw new IllegalArgumentException(invalidKeyMessage(name + " would lock a whole collection as one key."
+                        + " Remove its braces to lock each element"));
             }
             return List.of(textOf(name, value));
         }
@@ -149,10 +148,12 @@ final class Key {
         return splits ? textsOf(name, value) : List.of(textOf(name, elements == null ? value : elements));
     }
 
-    /** As in {@code @Cacheable}, <code>{#tenant, #day}</code> is one composite key. */
-    private static boolean isInlineList(SpelNode node) {
-        return node instanceof InlineList || (node instanceof Ternary || node instanceof Elvis)
-                && IntStream.range(0, node.getChildCount()).mapToObj(node::getChild).anyMatch(Key::isInlineList);
+    /** Returns the size of the longest inline list, such as <code>{#a, #b}</code>, that the node can yield, or 0. */
+    private static int listSize(SpelNode node) {
+        if (node instanceof Ternary || node instanceof Elvis) {
+            return IntStream.range(0, node.getChildCount()).map(i -> listSize(node.getChild(i))).max().orElse(0);
+        }
+        return node instanceof InlineList ? node.getChildCount() : 0;
     }
 
     /** Returns null for a single value. A byte or char array, such as a hash, is treated as a single value. */
@@ -174,18 +175,31 @@ final class Key {
         String text = String.valueOf(value);
         // A string that is only read is data, whatever it looks like. Calls and operators print with parentheses.
         boolean isData = value instanceof CharSequence && !name.contains("(");
-        if (!isData && SUSPICIOUS.matcher(text).find() || value instanceof Map && !(value instanceof SortedMap)) {
-            warnings.once("The key \"" + source + "\" of " + Plans.nameOf(method) + " seems to include a null, a"
-                    + " collection or an object without toString(). Make sure that every instance builds the same"
-                    + " string for the same resource, or use an id instead");
+        for (Matcher found = HASH.matcher(isData ? "" : text); found.find();) {
+            if (hasIdentityHash(found.group(1))) {
+                throw new IllegalArgumentException(invalidKeyMessage(name + " contains the identity hash "
+                        + found.group() + ", so equal objects would get different keys. Use an id instead"));
+            }
         }
         return text;
+    }
+
+    /** Whether this names an array type or a class without {@code hashCode}, unlike the start of an email address. */
+    private boolean hasIdentityHash(String name) {
+        try {
+            return name.startsWith("[") || Class.forName(name, false, method.getDeclaringClass().getClassLoader())
+                    .getMethod("hashCode").getDeclaringClass() == Object.class;
+        } catch (ReflectiveOperationException | LinkageError e) {
+            return false;
+        }
     }
 
     private void requireToString(String name, Object value) {
         if (value instanceof Collection<?> all) {
             all.forEach(each -> requireToString(name, each));
-        } else if (value != null && String.valueOf(value).startsWith(value.getClass().getName() + "@")
+        } else if (value == null) {
+            throw new IllegalArgumentException(invalidKeyMessage(name + " contains a null"));
+        } else if (String.valueOf(value).startsWith(value.getClass().getName() + "@")
                 && ClassUtils.getMethod(value.getClass(), "toString").getDeclaringClass() == Object.class) {
             throw new IllegalArgumentException(invalidKeyMessage(name + " is or contains an object without `toString`,"
                     + " so equal objects would get different keys. Use its id instead"));
@@ -209,7 +223,7 @@ final class Key {
     /** Rejects route syntax such as {@code orders/{id}}, which would make all orders share one lock. */
     private void addText(String text) {
         for (String name : Objects.requireNonNullElse(NAMES.getParameterNames(method), new String[0])) {
-            if (text.contains("{" + name + "}")) {
+            if (text.contains("{" + name + "}") || text.contains("{" + name + ".")) {
                 throw new IllegalArgumentException("its key contains the literal {" + name + "}. Write #{#" + name + "}"
                         + " for the parameter, or #{'{" + name + "}'} for the literal");
             }

@@ -12,6 +12,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     can use "memory:".
  * @param demand Properties that the store must have, such as "survives-failover".
  * @param history Whether to record locks and job runs in the history. If unset, only job runs are recorded.
+ * @param failureMessages Whether a failed job stores its exception's message, which may contain secrets.
  * @param linger How long to cache a released lock, so that this instance can reacquire it without a store request.
  * @param responseTimeout How long to wait for the store's response after a wait times out. The default is 1s.
  * @param program Path to a leasehold binary to use instead of the bundled one.
@@ -28,10 +29,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param tracing Whether to create a span for each wait, if the application has an OpenTelemetry bean.
  */
 @ConfigurationProperties("leasehold")
-public record LeaseholdProperties(String store, List<String> demand, Boolean history, Duration linger,
-        Duration responseTimeout, String program, String cacheDir, @DefaultValue("") String registryPrefix,
-        @DefaultValue("3s") Duration healthTimeout, @DefaultValue("3s") Duration shutdownTimeout, String storeFrom,
-        String username, String password, List<String> metricKeys, @DefaultValue("true") boolean tracing) {
+public record LeaseholdProperties(String store, List<String> demand, Boolean history, boolean failureMessages,
+        Duration linger, Duration responseTimeout, String program, String cacheDir,
+        @DefaultValue("") String registryPrefix, @DefaultValue("3s") Duration healthTimeout,
+        @DefaultValue("3s") Duration shutdownTimeout, String storeFrom, String username, String password,
+        List<String> metricKeys, @DefaultValue("true") boolean tracing) {
     /** Returns only the class name, to hide the password and the store URL, which may also contain one. */
     @Override
     public String toString() {

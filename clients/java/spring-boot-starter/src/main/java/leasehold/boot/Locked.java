@@ -32,8 +32,8 @@ public @interface Locked {
      * The key to lock: a plain string such as {@code reports}, a template such as <code>orders/#{#order.id}</code>, or
      * SpEL such as {@code 'orders/' + #order.id}. It is treated as SpEL if it contains {@code #} or {@code (}, or
      * starts with {@code '} or {@code @}. A collection or an array yields one key per element, as in
-     * <code>orders/#{#ids}</code>. An inline list such as <code>{#tenant, #day}</code> is one composite key, and
-     * logs a warning unless it ends with {@code .toString()}. To lock each of its elements, use {@link #keys}.
+     * <code>orders/#{#ids}</code>. An inline list is ambiguous and fails at startup. Use {@link #keys} to lock each
+     * element, or <code>{#tenant, #day}.toString()</code> for one composite key.
      */
     String key() default "";
 
@@ -51,6 +51,9 @@ public @interface Locked {
 
     /** Whether to take a read lock, which can be held together with other readers. */
     boolean shared() default false;
+
+    /** Whether an enclosing transaction keeps the lock until it ends. Set it to false if the lock guards no rows. */
+    boolean untilCommit() default true;
 
     /**
      * Whether to run the method as a fenced transaction. The starter acquires the locks, begins a transaction, has the

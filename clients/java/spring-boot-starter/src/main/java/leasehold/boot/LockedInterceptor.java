@@ -7,6 +7,7 @@ import leasehold.Hold;
 import leasehold.LockOptions;
 import leasehold.LostException;
 import leasehold.NotAcquiredException;
+import leasehold.internal.Bridge;
 import leasehold.internal.boot.CachedEntities;
 import leasehold.internal.boot.Results;
 import org.aopalliance.intercept.MethodInvocation;
@@ -43,42 +44,29 @@ final class LockedInterceptor extends Interceptor {
             // With an id, the @Idempotent advice has already locked these keys.
             return plan.hasId() ? call.proceed() : fenced.invoke(call, method);
         }
-        List<String> keys = plan.keysOf(call, method, beans);
-        boolean takesKey = keys.stream().anyMatch(key -> client().lock(key, plan.options()).getHoldCount() == 0);
-        if (HAS_HIBERNATE && takesKey) {
+        List<String> keys = plan.keysOf(call, beans);
+        if (HAS_HIBERNATE && plan.isUntilCommit()
+                && keys.stream().anyMatch(key -> client().lock(key, plan.options()).getHoldCount() == 0)) {
             CachedEntities.refuse(method);
         }
         List<FencedLock> locks = acquire(keys, plan.options(), method);
         long start = System.nanoTime();
         List<Hold> holds = locks.stream().map(FencedLock::hold).toList();
         Runnable release = () -> release(locks, method, start);
-        boolean isLeftToTransaction = false;
         Object result;
         try {
-            isLeftToTransaction = HAS_TRANSACTIONS && transactions().releaseAfterCompletion(holds, release);
-            if (isLeftToTransaction && takesKey) {
-                transactions().warnOnce(keys.get(0));
-            }
             // A key that the thread already held may have been lost while it waited for the others.
             holds.forEach(Hold::check);
             result = CurrentHold.proceedUnder(holds, call);
-            Results.checkFinished(method, result, false, plans.warnings());
+            Results.checkFinished(method, result);
+            Bridge.get().awaitResult(client(), holds.get(0), result);
             holds.forEach(Hold::check);
         } catch (Throwable failure) {
-            if (!isLeftToTransaction) {
-                releaseAfter(failure, release);
-            }
+            releaseAfter(failure, release);
             throw failure;
         }
-        if (!isLeftToTransaction) {
-            release.run();
-        }
+        release.run();
         return result;
-    }
-
-    /** Looks the bean up by name, which is fast and does not load its class before it is needed. */
-    private Transactions transactions() {
-        return beans.getBean("leaseholdTransactions", Transactions.class);
     }
 
     static boolean has(String className) {

@@ -25,8 +25,7 @@ final class Periods {
     private Periods() {
     }
 
-    /** Returns the schedule, or empty if the method is disabled. */
-    static Optional<Schedule> of(Method method, UnaryOperator<String> placeholders) {
+    static Scheduled annotationOf(Method method) {
         Set<Scheduled> all = AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class,
                 Schedules.class);
         if (all.isEmpty()) {
@@ -36,7 +35,12 @@ final class Periods {
             throw new IllegalArgumentException("it has " + all.size() + " @Scheduled annotations, but needs exactly"
                     + " one");
         }
-        Scheduled scheduled = all.iterator().next();
+        return all.iterator().next();
+    }
+
+    /** Returns the schedule, or empty if the method is disabled. */
+    static Optional<Schedule> of(Method method, UnaryOperator<String> placeholders) {
+        Scheduled scheduled = annotationOf(method);
         String cron = placeholders.apply(scheduled.cron()).trim();
         if (cron.equals(Scheduled.CRON_DISABLED)) {
             return Optional.empty();

@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import leasehold.Hold;
@@ -24,7 +23,6 @@ import leasehold.Schedule;
 import leasehold.internal.boot.FencedMethod;
 import leasehold.internal.boot.Results;
 import leasehold.internal.boot.Serializers;
-import leasehold.internal.boot.Warnings;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
@@ -47,7 +45,7 @@ import org.springframework.util.ReflectionUtils;
 
 /** Parses each bean's annotations when the bean is created, and reports mistakes at startup. */
 final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAware, SmartInitializingSingleton {
-    static final String SCHEDULER_LOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
+    private static final String SCHEDULER_LOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
     /** Spring 7's retry advice runs outside all other advice. Spring Retry's runs inside the job, where it works. */
     private static final String RETRYABLE = "org.springframework.resilience.annotation.Retryable";
     /** Retry annotations whose advice runs inside a fenced transaction. */
@@ -64,22 +62,17 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     private final Map<Method, Job> jobs = new ConcurrentHashMap<>();
     private final Map<Method, Id> ids = new ConcurrentHashMap<>();
     private final Map<MethodClassKey, Effect> effects = new ConcurrentHashMap<>();
-    /** The bean and method that own each job key. */
-    private final Map<String, String> jobOwners = new ConcurrentHashMap<>();
+    /** The bean and method that own each pair of a job key and a schedule. */
+    private final Map<List<Object>, String> jobOwners = new ConcurrentHashMap<>();
     private final Set<AnnotatedMethod> validatedByEngine = ConcurrentHashMap.newKeySet();
-    private final Warnings warnings = new Warnings();
     private ConfigurableListableBeanFactory beans;
     private volatile boolean hasStarted;
 
-    record Lock(List<Key> keys, LockOptions options, boolean isFenced, boolean hasId, Warnings warnings) {
-        List<String> keysOf(MethodInvocation call, Method method, BeanFactory beans) {
+    record Lock(List<Key> keys, LockOptions options, boolean isFenced, boolean hasId, boolean isUntilCommit) {
+        /** Calls whose collections are all empty share one key, so that the method still has a hold. */
+        List<String> keysOf(MethodInvocation call, BeanFactory beans) {
             List<String> all = keysOf(call, beans, true);
-            if (all.isEmpty()) {
-                warnings.once(nameOf(method) + " was called with an empty collection of keys. All such calls share one"
-                        + " lock, so skip the call if there is nothing to lock");
-                return keysOf(call, beans, false);
-            }
-            return all;
+            return all.isEmpty() ? keysOf(call, beans, false) : all;
         }
 
         private List<String> keysOf(MethodInvocation call, BeanFactory beans, boolean splits) {
@@ -89,9 +82,11 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     }
 
     /** A parsed {@link Idempotent}. Options that the annotation does not set are null. */
-    record Id(Key key, Expression payload, Expression onReplay, Duration keep, LockOptions options) {
+    record Id(Key key, Expression payload, Expression onReplay, Duration keep, LockOptions options,
+            boolean isOutsideEffect) {
         IdempotencyKey named(Leasehold client, String name) {
-            return keep == null ? client.idempotencyKey(name) : client.idempotencyKey(name).keep(keep);
+            IdempotencyKey id = keep == null ? client.idempotencyKey(name) : client.idempotencyKey(name).keep(keep);
+            return isOutsideEffect ? id.outsideEffect() : id;
         }
     }
 
@@ -118,6 +113,14 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             return new IllegalStateException("@" + type.getSimpleName() + " does not work on " + nameOf(method) + ": "
                     + reason.getMessage(), reason);
         }
+
+        void check(Runnable check) {
+            try {
+                check.run();
+            } catch (IllegalArgumentException e) {
+                throw startupError(e);
+            }
+        }
     }
 
     private interface Request {
@@ -132,13 +135,9 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         return ClassUtils.getQualifiedMethodName(method);
     }
 
-    static boolean hasOuterRetry(Method method, Class<?> bean) {
+    private static boolean hasOuterRetry(Method method, Class<?> bean) {
         return PlacementChecks.annotations(bean).isPresent(RETRYABLE)
                 || PlacementChecks.annotations(method).isPresent(RETRYABLE);
-    }
-
-    Warnings warnings() {
-        return warnings;
     }
 
     @Override
@@ -157,7 +156,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         for (AnnotatedMethod use : uses.computeIfAbsent(type, this::readAll)) {
             // The bean is already a proxy if a second definition returns a fully initialized bean.
             if (beans.containsBeanDefinition(name) && !AopUtils.isAopProxy(bean)) {
-                checkBean(use, name);
+                use.check(() -> checkBean(use, name));
             }
             if (hasStarted) {
                 validateWithEngine(use);
@@ -185,49 +184,43 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         if (!AnnotationUtils.isCandidateClass(bean, Locked.class)) {
             return List.of();
         }
-        TYPES.forEach(type -> PlacementChecks.annotations(bean).stream(type).forEach(found -> warnings.once("@"
-                + type.getSimpleName() + " has no effect on " + bean + ", because only methods take locks. Move @"
-                + found.getRoot().getType().getSimpleName() + " to its methods")));
+        TYPES.forEach(type -> PlacementChecks.annotations(bean).stream(type).findAny().ifPresent(found -> {
+            throw new IllegalStateException("@" + type.getSimpleName() + " does not work on " + bean + ", because only"
+                    + " methods take locks. Move @" + found.getRoot().getType().getSimpleName() + " to its methods");
+        }));
         List<AnnotatedMethod> all = new ArrayList<>();
         for (Method method : ReflectionUtils.getUniqueDeclaredMethods(bean, ReflectionUtils.USER_DECLARED_METHODS)) {
             TYPES.stream().filter(PlacementChecks.annotations(method)::isPresent)
                     .forEach(type -> all.add(new AnnotatedMethod(method, bean, type)));
         }
-        all.forEach(use -> PlacementChecks.checkMethod(use.method(), bean, use.type(), warner(use)));
-        // The advice does not see a repeated annotation.
-        all.removeIf(use -> !AnnotatedElementUtils.hasAnnotation(use.method(), use.type()));
-        all.forEach(this::checkMethod);
+        all.forEach(use -> use.check(() -> checkMethod(use)));
         return all;
-    }
-
-    private Consumer<String> warner(AnnotatedMethod use) {
-        return reason -> warnings.once("@" + use.type().getSimpleName() + " may not work on " + nameOf(use.method())
-                + ": " + reason);
     }
 
     private void checkMethod(AnnotatedMethod use) {
         Method method = use.method();
+        PlacementChecks.checkMethod(method, use.bean(), use.type());
         if (use.type() == Locked.class) {
             lock(method);
         } else if (use.type() == Idempotent.class) {
             id(method);
         } else if (job(method).schedule().isPresent() && hasOuterRetry(method, use.bean())) {
-            warner(use).accept("a retry by @Retryable is skipped, which hides the exception. Remove @Retryable, and"
-                    + " set `retries` on @OncePerPeriod");
+            throw new IllegalArgumentException("a retry by @Retryable is skipped, which hides the exception. Remove"
+                    + " @Retryable, and set `retries` on @OncePerPeriod");
         }
     }
 
     private void checkBean(AnnotatedMethod use, String name) {
         if (beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition) {
-            PlacementChecks.checkDefinition(use.method(), use.bean(), definition, warner(use));
+            PlacementChecks.checkDefinition(use.method(), use.bean(), definition);
         }
         if (use.type() == OncePerPeriod.class && job(use.method()).schedule().isPresent()) {
             String key = job(use.method()).key();
             String owner = use.method().getName() + " in bean \"" + name + "\"";
-            String first = jobOwners.computeIfAbsent(key, absent -> owner);
+            String first = jobOwners.computeIfAbsent(List.of(key, Periods.annotationOf(use.method())), absent -> owner);
             if (!first.equals(owner)) {
-                warner(use).accept(first + " also uses the key \"" + key + "\", so the jobs can skip each other's"
-                        + " periods. Give each job its own key, unless they never coincide");
+                throw new IllegalArgumentException(first + " has the same schedule and the key \"" + key + "\", so only"
+                        + " one of them would run in each period. Give each job its own key");
             }
         }
     }
@@ -238,24 +231,17 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         if (client == null) {
             return;
         }
-        boolean isEffect = use.type() != OncePerPeriod.class && isEffect(use.method());
-        try {
+        use.check(() -> {
             if (use.type() == Idempotent.class || use.type() == Locked.class && isFenced(use.method())) {
                 Effect effect = effect(use.method(), use.bean());
-                dryRun(key -> client.tryAcquire(key, effect.options()));
+                dryRun(key -> client.tryAcquire(key, effect.options().untilCommit(false)));
             } else if (use.type() == Locked.class) {
-                dryRun(key -> client.tryAcquire(key, lock(use.method()).options()));
+                dryRun(key -> client.tryAcquire(key, lock(use.method()).options().untilCommit(false)));
             } else {
                 Job job = job(use.method());
                 job.schedule().ifPresent(schedule -> dryRun(key -> client.begin(key, schedule, job.options())));
             }
-        } catch (IllegalArgumentException e) {
-            if (isEffect) {
-                throw use.startupError(e);
-            }
-            // Only warn, because the rest of the application works and may never call this method.
-            warner(use).accept("every call will fail: " + e.getMessage());
-        }
+        });
         validatedByEngine.add(use);
     }
 
@@ -307,7 +293,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     private Effect readEffect(Method method, Class<?> bean) {
         MergedAnnotations own = PlacementChecks.annotations(method);
         Id id = own.isPresent(Idempotent.class) ? id(method) : null;
-        Serializer<Object> serializer = id == null ? null : Serializers.of(method, bean, beans, warnings);
+        Serializer<Object> serializer = id == null ? null : Serializers.of(method, bean, beans);
         if (!isFenced(method)) {
             return new Effect(id, serializer, null, null,
                     LockedInterceptor.HAS_TRANSACTIONS && Transactions.isDeclared(method, bean));
@@ -340,7 +326,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
                 throw new IllegalArgumentException("a proxy cannot intercept a private, static or final method. Remove"
                         + " that modifier");
             }
-            Results.checkDeclared(method, isEffect(method), warnings);
+            Results.checkDeclared(method, isEffect(method));
             return reader.apply(method, AnnotatedElementUtils.findMergedAnnotation(method, type));
         } catch (IllegalArgumentException | ExpressionException e) {
             throw new AnnotatedMethod(method, method.getDeclaringClass(), type).startupError(e);
@@ -348,25 +334,33 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     }
 
     private Lock readLock(Method method, Locked locked) {
-        LockOptions options = options(locked.waitAtMost(), locked.ttl(), locked.maxHold());
+        LockOptions options = options(locked.waitAtMost(), locked.ttl(), locked.maxHold())
+                .untilCommit(locked.untilCommit());
         if (locked.keys().length > 0 && !locked.key().isEmpty()) {
             throw new IllegalArgumentException("it has both `key` and `keys`. Put all keys in `keys`");
         }
         Key.Form form = locked.keys().length > 0 ? Key.Form.KEYS : Key.Form.KEY;
         List<Key> keys = (form == Key.Form.KEYS ? Stream.of(locked.keys()) : Stream.of(locked.key()))
-                .map(key -> new Key(method, key, environment, form, warnings)).toList();
+                .map(key -> new Key(method, key, environment, form)).toList();
         if (locked.shared() && isFenced(method)) {
             throw new IllegalArgumentException("a fenced transaction needs exclusive locks. Remove `shared`");
         }
+        if (!locked.untilCommit() && isFenced(method)) {
+            throw new IllegalArgumentException("a fenced transaction needs its locks to commit. Remove `untilCommit`");
+        }
         return new Lock(keys, locked.shared() ? options.shared() : options, isFenced(method),
-                PlacementChecks.annotations(method).isPresent(Idempotent.class), warnings);
+                PlacementChecks.annotations(method).isPresent(Idempotent.class), locked.untilCommit());
     }
 
     private Id readId(Method method, Idempotent id) {
         if (PlacementChecks.annotations(method).isPresent(OncePerPeriod.class)) {
             throw new IllegalArgumentException("it also has @OncePerPeriod. Remove one of the two");
         }
-        Key key = new Key(method, id.key(), environment, Key.Form.ID, warnings);
+        if (id.outsideEffect() && isFenced(method)) {
+            throw new IllegalArgumentException("a fenced transaction rolls back the id, which would repeat an outside"
+                    + " effect. Remove `outsideEffect` or `transaction`");
+        }
+        Key key = new Key(method, id.key(), environment, Key.Form.ID);
         Locked locked = isFenced(method) ? AnnotatedElementUtils.findMergedAnnotation(method, Locked.class) : null;
         LockOptions options = locked == null ? options(id.waitAtMost(), id.ttl(), id.maxHold())
                 : options(sharedAttribute("waitAtMost", id, locked), sharedAttribute("ttl", id, locked),
@@ -377,7 +371,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             throw new IllegalArgumentException("`keep` must be between 100 ms and ten years, but is " + keep);
         }
         return new Id(key, key.expression(resolve(id.payload())), key.expression(resolve(id.onReplay())), keep,
-                options);
+                options, id.outsideEffect());
     }
 
     /** A transaction's id and keys share one wait and one TTL, which either annotation may set. */

@@ -1,6 +1,5 @@
 package leasehold.boot;
 
-import java.lang.reflect.Method;
 import java.util.function.Supplier;
 import leasehold.shedlock.LeaseholdLockProvider;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -8,12 +7,9 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.PointcutAdvisor;
 import org.springframework.aop.framework.Advised;
-import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Tells the lock provider whether a {@code @SchedulerLock} method threw. This advice must run directly inside
@@ -24,11 +20,9 @@ final class ShedLockResults implements SmartInstantiationAwareBeanPostProcessor 
     private static final String ADVISOR = "net.javacrumbs.shedlock.spring.aop.MethodProxyScheduledLockAdvisor";
 
     private final Supplier<Meters> meters;
-    private final BeanFactory beans;
 
     ShedLockResults(BeanFactory beans) {
         meters = Meters.of(beans);
-        this.beans = beans;
     }
 
     /** A bean with circular references gets its proxy here. */
@@ -43,24 +37,12 @@ final class ShedLockResults implements SmartInstantiationAwareBeanPostProcessor 
             Advisor[] advisors = proxy.getAdvisors();
             for (int i = advisors.length - 1; i >= 0; i--) {
                 if (advisors[i] instanceof PointcutAdvisor shedLock && shedLock.getClass().getName().equals(ADVISOR)) {
-                    warnOfRetries(ClassUtils.getUserClass(AopUtils.getTargetClass(bean)));
                     MethodInterceptor advice = this::run;
                     proxy.addAdvisor(i + 1, new DefaultPointcutAdvisor(shedLock.getPointcut(), advice));
                 }
             }
         }
         return bean;
-    }
-
-    private void warnOfRetries(Class<?> bean) {
-        for (Method method : ReflectionUtils.getUniqueDeclaredMethods(bean, ReflectionUtils.USER_DECLARED_METHODS)) {
-            if (PlacementChecks.annotations(method).isPresent(Plans.SCHEDULER_LOCK)
-                    && Plans.hasOuterRetry(method, bean)) {
-                beans.getBean(Plans.class).warnings().once("If " + Plans.nameOf(method) + " has a `lockAtLeastFor`, a"
-                        + " retry by @Retryable is skipped during that time, which hides the exception. Move @Retryable"
-                        + " to another bean that this method calls");
-            }
-        }
     }
 
     private Object run(MethodInvocation call) throws Throwable {

@@ -5,31 +5,26 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.springframework.transaction.interceptor.TransactionAspectSupport.currentTransactionStatus;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.io.InputStream;
 import java.math.BigDecimal;
+import java.sql.Timestamp;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Date;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import leasehold.Leasehold;
 import leasehold.LeaseholdException.NoResult;
 import leasehold.LeaseholdException.PayloadMismatch;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 import org.springframework.http.ResponseEntity;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.annotation.Propagation;
@@ -59,14 +54,50 @@ class IdempotentTest {
     static class Declined extends Payment {
     }
 
+    static class Fluent extends Payment {
+        private int fee;
+
+        public int fee() {
+            return fee;
+        }
+    }
+
+    static class WithoutSetter {
+        private final List<Integer> parts = new ArrayList<>();
+
+        public int getSum() {
+            return parts.size();
+        }
+    }
+
+    /** Like an entity or an SDK response, it has no {@code equals} and keeps private state. */
+    static class Entity {
+        private final Object session = new Object();
+        @JsonIgnore
+        private Entity parent;
+        private Date created;
+        private Set<String> tags;
+
+        public Date getCreated() {
+            return created;
+        }
+
+        public Set<String> getTags() {
+            return tags;
+        }
+    }
+
+    record Mixed(Payment payment, Fluent fluent, WithoutSetter computed, Object untyped, Entity entity) {
+    }
+
     record Times(OffsetDateTime offset, ZonedDateTime zoned, Instant instant, Date date, Optional<BigDecimal> sum,
             Map<String, Object> untyped) {
     }
 
     static class Payments {
-        @Idempotent(key = "all/#{#id}")
-        public Set<Payment> all(String id, Payment... results) {
-            return Set.of(results);
+        @Idempotent(key = "mixed/#{#id}")
+        public Mixed mixed(int id, Mixed result) {
+            return result;
         }
 
         @Idempotent(key = "{'untyped', #id}")
@@ -98,16 +129,16 @@ class IdempotentTest {
             work.run();
             return CurrentHold.get().fence();
         }
-
-        @Locked(key = "#key")
-        @Transactional
-        public void locked(String key, Runnable work) {
-            work.run();
-        }
     }
 
     static class Constant {
         @Idempotent(key = "id")
+        public void run(String id) {
+        }
+    }
+
+    static class Quoted {
+        @Idempotent(key = "'payments/' + 'id'")
         public void run(String id) {
         }
     }
@@ -162,26 +193,38 @@ class IdempotentTest {
     }
 
     @Test
-    void aResultThatJsonWouldChangeWarnsOnce() throws Exception {
+    void aReplayThatWouldDifferIsNoResult() throws Exception {
         Payments payments = payments();
-        List<String> warnings = site.warnings();
-        payments.pay("7", "a", new ArrayList<>());
-        assertThat(warnings).isEmpty();
-        Payment hidden = new Payment();
-        hidden.cents = 900;
-        Map.of("field", hidden, "subclass", new Declined()).forEach((id, result) -> {
-            assertThat(payments.all(id, result)).containsExactly(result);
-            assertThat(payments.all(id)).hasSize(1);
-        });
-        assertThat(warnings).singleElement().asString().contains("a replay may lose fields");
+        Fluent fluent = new Fluent();
+        fluent.fee = 9;
+        WithoutSetter computed = new WithoutSetter();
+        computed.parts.add(1);
+        List<Mixed> results = List.of(new Mixed(new Declined(), null, null, null, null),
+                new Mixed(null, fluent, null, null, null), new Mixed(null, null, computed, null, null),
+                new Mixed(null, null, null, Map.of(1, "one"), null), new Mixed(null, null, null, new Date(1), null),
+                new Mixed(null, null, null, List.of(new Renamed(UUID.randomUUID())), null));
+        for (Mixed result : results) {
+            int id = results.indexOf(result);
+            assertThat(payments.mixed(id, result)).isSameAs(result);
+            assertThrows(NoResult.class, () -> payments.mixed(id, null), result.toString());
+        }
     }
 
     @Test
-    void aListWithUnfinishedWorkLeavesTheIdFree() throws Exception {
+    void privateStateAndAMissingEqualsAllowAReplay() throws Exception {
         Payments payments = payments();
-        assertThatThrownBy(() -> payments.untyped("7", List.of(Map.of("a", new CompletableFuture<>()))))
-                .hasMessageContaining("unfinished");
-        assertThat(payments.untyped("7", List.of("done"))).containsExactly("done");
+        Payment payment = new Payment();
+        payment.cents = 900;
+        Entity entity = new Entity();
+        entity.parent = entity;
+        entity.created = new Timestamp(5);
+        entity.tags = new LinkedHashSet<>(List.of("z", "a"));
+        payments.mixed(7, new Mixed(payment, null, null, Map.of("n", List.of(1e10, 2L)), entity));
+        Entity replayed = payments.mixed(7, null).entity();
+        assertThat(replayed.getCreated()).hasTime(5);
+        assertThat(replayed.getTags()).isEqualTo(entity.getTags());
+        payments.untyped("7", List.of("done"));
+        assertThat(payments.untyped("7", null)).containsExactly("done");
     }
 
     @Test
@@ -217,37 +260,11 @@ class IdempotentTest {
     }
 
     @Test
-    void aPlainLockOrIdInATransactionWarnsOnce() {
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        log.list = new CopyOnWriteArrayList<>();
-        log.start();
-        for (String kind : List.of("warned/id", "warned/annotation", "warned/lock")) {
-            var context = site.plainContext(TransactionsTest.Database.class, Orders.class);
-            context.refresh();
-            Logger logger = (Logger) LoggerFactory.getLogger(Locked.class);
-            logger.setLevel(Level.WARN);
-            logger.addAppender(log);
-            Orders orders = context.getBean(Orders.class);
-            orders.locked("right", () -> orders.locked("right", () -> { }));
-            orders.place("right", () -> { });
-            orders.locked("outer", () -> List.of(kind + 1, kind + 2).forEach(key -> {
-                switch (kind) {
-                    case "warned/id" -> orders.place(key, () -> { });
-                    case "warned/annotation" -> orders.locked(key, () -> { });
-                    default -> context.getBean(Leasehold.class).tryAcquire(key).orElseThrow().close();
-                }
-            }));
-            logger.detachAppender(log);
-            assertThat(log.list).map(ILoggingEvent::getMessage).filteredOn(line -> line.contains(kind))
-                    .singleElement().asString().contains("transaction = true");
-        }
-    }
-
-    @Test
     void aWrongMethodStopsTheStart() {
         Map.of(Constant.class, "same for all calls", Unfinished.class, "returns a Mono", Brief.class, "100",
                 ShortLease.class, "TTL", Leaving.class, "would leave", Elsewhere.class, "JdbcTransactionManager",
-                Web.class, "cannot be replayed", Payments.class, "needs Jackson").forEach((bean, why) ->
+                Web.class, "cannot be replayed", Payments.class, "needs Jackson",
+                Quoted.class, "same for all calls").forEach((bean, why) ->
                 assertThatThrownBy(site.plainContext(TransactionsTest.Database.class, bean)::refresh, bean.getName())
                         .hasMessageContainingAll("does not work on", why));
     }

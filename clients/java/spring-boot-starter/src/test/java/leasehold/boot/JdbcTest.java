@@ -11,7 +11,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
@@ -127,7 +126,8 @@ class JdbcTest {
         Database database = Database.of(client, ledger.pool());
         assertThat(assertThrows(LeaseholdException.class, () -> database.transaction("k", own -> problem.equals("open")
                 ? Database.of(client, ledger.pool()).transaction("inner", DEPOSIT)
-                : client.idempotencyKey("inner").run(hold -> "x".repeat(9000)))).problem()).isEqualTo(problem);
+                : client.idempotencyKey("inner").outsideEffect().run(hold -> "x".repeat(9000)))).problem())
+                .isEqualTo(problem);
         assertThat(database.transaction("k", DEPOSIT)).isEqualTo("1");
     }
 
@@ -144,9 +144,7 @@ class JdbcTest {
                 () -> database.idempotent(client.idempotencyKey("id").keep(Duration.ZERO), List.of(), DEPOSIT));
         assertProblem(LeaseholdException.class, "invalid",
                 () -> database.transaction("k", own -> new CompletableFuture<>()));
-        assertProblem(LeaseholdException.class, "invalid", () -> database.transaction("k",
-                own -> List.of(DEPOSIT.apply(own), Map.of("mail", new CompletableFuture<>()))));
-        List<?> finished = List.of(Stream.of(1), CompletableFuture.completedFuture(1));
+        List<?> finished = List.of(Stream.of(1), new CompletableFuture<>());
         assertThat(database.<Object, RuntimeException>transaction("k", own -> finished)).isSameAs(finished);
         assertProblem(NotAcquiredException.class, "nested",
                 () -> database.transaction("k",

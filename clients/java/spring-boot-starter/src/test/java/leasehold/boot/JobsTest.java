@@ -50,7 +50,7 @@ class JobsTest {
         @OncePerPeriod(key = "failing")
         public void failing() {
             runs.incrementAndGet();
-            throw new ArithmeticException();
+            throw new ArithmeticException("no rate");
         }
 
         @Scheduled(fixedRateString = AGES)
@@ -141,7 +141,15 @@ class JobsTest {
         for (String job : List.of("failing", "shedlock")) {
             Site.until(job + " has ended", () -> !List.of("unknown", "running").contains(site.stateOf(job)));
             assertThat(site.stateOf(job)).isEqualTo("failed");
+            assertThat(site.other().jobs(job).get(0).get("failure_reason")).asString()
+                    .matches("java.lang.ArithmeticException at JobsTest.java:\\d+");
         }
+    }
+
+    @Test
+    void aPropertyStoresFailureMessages() {
+        assertThatThrownBy(site.start(Jobs.class, "leasehold.failure-messages=true")::failing).hasMessage("no rate");
+        assertThat(site.other().jobs("failing").get(0).get("failure_reason")).asString().endsWith(": no rate");
     }
 
     @Test

@@ -10,6 +10,8 @@ import jakarta.persistence.Id;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import leasehold.Leasehold;
+import leasehold.LockOptions;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -24,6 +26,7 @@ import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.context.request.ServletWebRequest;
 
 /** {@link Locked} with Hibernate, in a request that keeps its persistence context. */
@@ -71,6 +74,40 @@ class JpaTest {
         public void around(Runnable work) {
             work.run();
         }
+
+        @Locked(key = "tallies/#{#id}")
+        public void create(EntityManager entities, long id) {
+            Tally tally = new Tally();
+            tally.id = id;
+            entities.persist(tally);
+        }
+    }
+
+    @Test
+    void aTransactionMustLockBeforeItReads() {
+        ConfigurableApplicationContext context = site.start(List.of(Database.class, Tallies.class));
+        EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(
+                context.getBean(EntityManagerFactory.class));
+        Tallies tallies = context.getBean(Tallies.class);
+        Leasehold client = context.getBean(Leasehold.class);
+        var transaction = new TransactionTemplate(context.getBean(JpaTransactionManager.class));
+        transaction.executeWithoutResult(status -> {
+            tallies.increment(entities);
+            tallies.create(entities, 1);
+            tallies.create(entities, 2);
+            assertThat(tallies.increment(entities)).isEqualTo(2);
+        });
+        transaction.executeWithoutResult(status -> {
+            tallies.create(entities, 3);
+            entities.find(Tally.class, 0L);
+            assertThatThrownBy(() -> tallies.increment(entities)).hasMessageContaining("cached JPA entities");
+            assertThatThrownBy(() -> client.tryAcquire("tally")).hasMessageContaining("cached JPA entities");
+            client.tryAcquire("file", LockOptions.defaults().untilCommit(false)).orElseThrow().close();
+            entities.flush();
+            entities.clear();
+            assertThat(tallies.increment(entities)).isEqualTo(3);
+        });
+        assertThat(client.openHolds()).isZero();
     }
 
     @Test

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,6 +14,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -89,11 +89,6 @@ class LockedTest {
             return CurrentHold.get().key();
         }
 
-        @Locked(key = "#prefix == '' ? 'none' : #prefix + #id")
-        public String joined(String prefix, Object id) {
-            return CurrentHold.get().key();
-        }
-
         @Locked(key = "'orders/'.concat(#id)")
         public String concatenated(Object id) {
             return CurrentHold.get().key();
@@ -109,18 +104,13 @@ class LockedTest {
             return CurrentHold.all();
         }
 
-        @Locked(key = "{#tenant, #day}")
-        public List<Hold> composite(String tenant, Object day) {
+        @Locked(key = "{#tenant}")
+        public List<Hold> single(Object tenant) {
             return CurrentHold.all();
         }
 
         @Locked(key = "{#tenant, #day}.toString()")
-        public List<Hold> explicit(String tenant, int day) {
-            return CurrentHold.all();
-        }
-
-        @Locked(key = "days/#{#day > 0 ? {#tenant, #day} : {#tenant}}")
-        public List<Hold> chosen(String tenant, int day) {
+        public List<Hold> explicit(String tenant, Object day) {
             return CurrentHold.all();
         }
 
@@ -158,6 +148,15 @@ class LockedTest {
 
         @Locked(key = "orders/{id}")
         abstract void likeARoute(long id);
+
+        @Locked(key = "orders/{order.id}")
+        abstract void likeAPath(Order order);
+
+        @Locked(key = "{#from, #to}")
+        abstract void inline(int from, int to);
+
+        @Locked(key = "days/#{#day > 0 ? {#day, 1} : {#day}}")
+        abstract void chosen(int day);
 
         @Locked(key = "orders/#id")
         abstract void withoutBraces(long id);
@@ -269,7 +268,7 @@ class LockedTest {
         assertThatThrownBy(() -> service.whole("")).hasMessageContaining("it is empty");
         assertThatThrownBy(() -> service.whole(new byte[1])).hasMessageContaining("without `toString`");
         assertThatThrownBy(() -> service.whole(List.of(new Object()))).hasMessageContaining("without `toString`");
-        assertThatThrownBy(() -> service.plain(CompletableFuture::new)).hasMessageContaining("unfinished");
+        assertThatThrownBy(() -> service.plain(Mono::empty)).hasMessageContaining("unfinished");
         assertThat(site.isHeld("reports")).isFalse();
     }
 
@@ -293,59 +292,41 @@ class LockedTest {
     }
 
     @Test
-    void anInlineListIsOneCompositeKeyAndWarnsOnce() {
-        List<String> warnings = site.warnings();
+    void aCompositeKeyIsExplicit() {
         Service service = site.start(Service.class);
         assertThat(service.explicit("acme", 7)).extracting(Hold::key).containsExactly("[acme, 7]");
-        assertThat(service.chosen("acme", 0)).extracting(Hold::key).containsExactly("days/[acme]");
-        assertThat(service.composite("acme", new int[] {1})).extracting(Hold::key).containsExactly("acme", "1");
+        assertThat(service.single("acme")).extracting(Hold::key).containsExactly("[acme]");
         assertThat(service.listed(1, 2)).extracting(Hold::key).containsExactly("1", "2");
-        assertThat(warnings).isEmpty();
-        assertThat(service.composite("acme", 7)).extracting(Hold::key).containsExactly("[acme, 7]");
-        assertThat(service.composite("acme", 8)).extracting(Hold::key).containsExactly("[acme, 8]");
-        assertThat(warnings).singleElement().asString().contains("{#tenant, #day}", "`keys`", ".toString()");
-        assertThat(service.chosen("acme", 7)).extracting(Hold::key).containsExactly("days/[acme, 7]");
-        assertThat(warnings).hasSize(2);
+        assertThatThrownBy(() -> service.single(List.of(1, 2))).hasMessageContaining("whole collection");
     }
 
     @Test
-    void aSuspiciousKeyWarnsOnceAndKeepsItsText() {
-        List<String> warnings = site.warnings();
+    void anIdentityHashOrANullElementRejectsTheCall() {
         Service service = site.start(Service.class);
         for (Object key : List.of(new TreeMap<>(Map.of(1, 2, 3, 4)), Optional.of(7), "java.lang.Object@1b6d3586",
-                new Order(UUID.randomUUID(), "ann@cafe.example"))) {
+                new Order(UUID.randomUUID(), "ann@cafe.example"), new Box<>("nullable, really"))) {
             assertThat(service.whole(key)).isEqualTo(key.toString());
         }
         assertThat(List.of(1, "1", List.of(1))).map(service::concatenated).containsOnly("orders/1");
-        assertThat(warnings).isEmpty();
-        for (Object key : List.of(new Box<>(new LinkedHashSet<>(List.of(1, 2))), Map.of(1, 2), List.of(),
-                new Box<>(new Harbour()), Optional.of(List.of(1, 2)))) {
-            assertThat(service.whole(key)).isEqualTo(key.toString());
+        for (Object key : List.of(new Box<>(new Harbour()), Optional.of(new Object()), Map.of(1, new byte[1]),
+                new Box<>(new String[0]))) {
+            assertThatThrownBy(() -> service.whole(key)).hasMessageContaining("identity hash");
         }
-        assertThat(service.joined("a/", null)).isEqualTo("a/null");
-        assertThat(service.joined("a/", List.of(1, 2))).isEqualTo("a/1,2");
-        assertThat(service.concatenated(List.of(1, 2))).isEqualTo("orders/1,2");
-        assertThat(service.each(Arrays.asList(1, null), CurrentHold::all)).extracting(Hold::key)
-                .containsExactly("orders/1", "orders/null");
-        assertThat(warnings).map(line -> line.replaceFirst(".*Service\\.(\\w+).*", "$1"))
-                .containsExactly("whole", "whole", "joined", "concatenated", "each");
+        assertThatThrownBy(() -> service.explicit("acme", new Harbour())).hasMessageContaining("identity hash");
+        assertThatThrownBy(() -> service.each(Arrays.asList(1, null), () -> 1)).hasMessageContaining("a null");
     }
 
     @Test
-    void aResultThatMayBeLazyWarnsOnce() throws Exception {
-        List<String> warnings = site.warnings();
+    void onlyAResultThatIsItselfAFutureIsAwaited() throws Exception {
         Computed computed = site.start(Computed.class);
         assertThat(computed.stream().sum()).isEqualTo(computed.iterator().next());
         assertThat(List.of(computed.undo().content(), computed.download().getBody())).hasSize(2);
-        assertThat(warnings).hasSize(4).allMatch(line -> line.contains("may be lazy"));
         Service service = site.start(Service.class);
-        Object[] cycle = {null, null};
-        cycle[0] = cycle;
-        for (Object result : List.of(cycle, Optional.of(Stream.of(1)), Map.of(1, new CompletableFuture<>()))) {
-            assertThat(service.plain(() -> result)).isSameAs(result);
-        }
+        Object nested = Map.of(1, new CompletableFuture<>());
+        assertThat(service.plain(() -> nested)).isSameAs(nested);
         assertThat(service.finished().getBody().content()).isEqualTo("done");
-        assertThat(warnings).hasSize(5);
+        assertThat(service.plain(() -> CompletableFuture.supplyAsync(() -> site.isHeld("reports"),
+                CompletableFuture.delayedExecutor(300, TimeUnit.MILLISECONDS)))).isCompletedWithValue(true);
     }
 
     @Test
@@ -363,6 +344,9 @@ class LockedTest {
         assertRefused("ambiguous", "both `key` and `keys`");
         assertRefused("misspelt", "uses #di, but its parameters are [id]", long.class);
         assertRefused("likeARoute", "Write #{#id} for the parameter", long.class);
+        assertRefused("likeAPath", "Write #{#order} for the parameter", Order.class);
+        assertRefused("inline", "inline list", int.class, int.class);
+        assertRefused("chosen", "inline list", int.class);
         assertRefused("withoutBraces", "as in orders/#{#id}", long.class);
         assertRefused("future", "returns a CompletableFuture");
         assertRefused("reactive", "returns a Mono");
@@ -371,7 +355,7 @@ class LockedTest {
         assertRefused("unresolved", "missing");
         // The classes of the JDK are compiled without -parameters.
         var nameless = String.class.getMethod("concat", String.class);
-        assertThatThrownBy(() -> new Key(nameless, "#str", new StandardEnvironment()))
+        assertThatThrownBy(() -> new Key(nameless, "#str", new StandardEnvironment(), Key.Form.KEY))
                 .hasMessageContaining("Compile with -parameters");
     }
 

@@ -1,6 +1,7 @@
 package leasehold.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import jakarta.annotation.PostConstruct;
 import jakarta.annotation.PreDestroy;
@@ -24,7 +25,7 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.annotation.Bean;
 import org.springframework.scheduling.annotation.Scheduled;
 
-/** Suspicious beans get a warning, and the application starts. */
+/** An annotation that would lock nothing, or fail on every call, stops the application at startup. */
 class StartupTest {
     @AutoClose
     private final Site site = new Site();
@@ -70,6 +71,17 @@ class StartupTest {
         @Stock
         @Override
         public void setBeanName(String name) {
+        }
+    }
+
+    static class NamedShop implements BeanNameAware {
+        @Override
+        public void setBeanName(String name) {
+        }
+
+        @Stock
+        public String setPrice() {
+            return CurrentHold.get().key();
         }
     }
 
@@ -174,18 +186,17 @@ class StartupTest {
     }
 
     @Test
-    void aCallbackOfTheLifecycleWarns() {
+    void aLifecycleCallbackIsRejected() {
         for (Class<?> bean : List.of(Destroyed.class, Constructed.class, Initialized.class, Named.class, Closed.class,
                 Injected.class, InitMethod.class, InferredDestroyMethod.class)) {
-            assertWarns("without the proxy", bean);
+            assertRejected("without the proxy", bean);
         }
     }
 
     @Test
     void aCallbackCanCallALockedMethodOfAnotherBean() {
-        List<String> warnings = site.warnings();
-        var context = site.start(List.of(Caller.class, Replacing.class));
-        assertThat(warnings).isEmpty();
+        var context = site.start(List.of(Caller.class, Replacing.class, NamedShop.class));
+        assertThat(context.getBean(NamedShop.class).setPrice()).isEqualTo("stock");
         Caller caller = context.getBean(Caller.class);
         assertThat(caller.key).isEqualTo("own");
         caller.key = null;
@@ -194,74 +205,61 @@ class StartupTest {
     }
 
     @Test
-    void aComposedAnnotationOnAClassWarns() {
-        assertWarns("Move @Stock", OnClass.class);
+    void aComposedAnnotationOnAClassIsRejected() {
+        assertRejected("Move @Stock", OnClass.class);
     }
 
     @Test
-    void aSecondAnnotationWarns() {
-        List.of(Twice.class, Repeated.class, Adding.class).forEach(bean -> assertWarns("several `keys`", bean));
+    void aSecondAnnotationIsRejected() {
+        List.of(Twice.class, Repeated.class, Adding.class).forEach(bean -> assertRejected("several `keys`", bean));
     }
 
     @Test
-    void jobsThatShareAKeyWarn() {
-        List<String> warnings = site.warnings();
-        site.start(Report.class, "cron=@daily");
-        assertThat(warnings).singleElement().asString().contains("other's periods");
-        assertWarns("other's periods", Report.class, OtherReport.class);
+    void jobsMayShareAKeyOnlyWithDifferentSchedules() {
+        assertThat(site.start(Report.class, "cron=@daily")).isNotNull();
+        assertRejected("its own key", Report.class, OtherReport.class);
     }
 
     @Test
-    void badTimesWarnAlsoWithoutTheStore(@TempDir Path folder) {
+    void badTimesAreRejectedEvenWithoutTheStore(@TempDir Path folder) {
         List<Class<?>> beans = List.of(Replacing.class, Report.class);
         String away = "leasehold.store=redis+unix://" + folder.resolve("absent");
-        List<String> warnings = site.warnings();
         site.start(beans, away);
-        assertThat(warnings).isEmpty();
         for (List<String> bad : List.of(List.of("ttl=50ms", "store's minimum"), List.of("job-ttl=2d", "TTL"),
                 List.of("max-hold=1s", "no time for work"), List.of("rate=500", "ten years, not 500ms"),
                 List.of("cron=0 61 * * * *", "61"))) {
-            site.start(beans, away, "mail=mail", bad.get(0));
-            assertThat(warnings.remove(warnings.size() - 1)).contains("every call will fail", bad.get(1));
+            assertThatThrownBy(() -> site.start(beans, away, "mail=mail", bad.get(0)))
+                    .hasMessageContainingAll("does not work on", bad.get(1));
         }
     }
 
     /** The tests are compiled against Spring 6, which lacks the annotation. */
     @Test
     @EnabledIfSystemProperty(named = "boot.version", matches = "4.*")
-    void theRetryableOfSpring7WarnsOnAJob(@TempDir Path folder) throws Exception {
+    void theRetryableOfSpring7IsRejectedOnAJob(@TempDir Path folder) throws Exception {
         Path source = Files.writeString(folder.resolve("Jobs.java"), """
                 package leasehold.boot;
-                import net.javacrumbs.shedlock.spring.annotation.*;
                 import org.springframework.resilience.annotation.Retryable;
                 import org.springframework.scheduling.annotation.Scheduled;
                 class OnMethod { @Retryable @Scheduled(cron = "@daily") @OncePerPeriod(key = "a") void run() { } }
                 @Retryable class OnClass { @Scheduled(cron = "@daily") @OncePerPeriod(key = "a") void run() { } }
-                @EnableSchedulerLock(defaultLockAtMostFor = "1m") class Shed {
-                    @Retryable @SchedulerLock(name = "a", lockAtLeastFor = "30s") void run() { }
-                }
                 """);
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", source.toString()))
                 .isZero();
-        assertWarns("Remove @Retryable", load(folder, "OnMethod"));
-        assertWarns("Remove @Retryable", load(folder, "OnClass"));
-        List<String> warnings = site.warnings();
-        site.start(load(folder, "Shed"));
-        assertThat(warnings).singleElement().asString().contains("`lockAtLeastFor`");
+        assertRejected("Remove @Retryable", load(folder, "OnMethod"));
+        assertRejected("Remove @Retryable", load(folder, "OnClass"));
     }
 
     private static Class<?> load(Path folder, String name) throws Exception {
         return MethodHandles.lookup().defineClass(Files.readAllBytes(folder.resolve(name + ".class")));
     }
 
-    /** These warnings need no client, and a plain context starts much faster. */
-    private void assertWarns(String why, Class<?>... beans) {
-        List<String> warnings = site.warnings();
+    /** These checks need no client, and a plain context starts much faster. */
+    private void assertRejected(String why, Class<?>... beans) {
         try (var context = new AnnotationConfigApplicationContext()) {
             context.register(AnnotationConfiguration.class);
             context.register(beans);
-            context.refresh();
+            assertThatThrownBy(context::refresh, beans[0].getName()).hasStackTraceContaining(why);
         }
-        assertThat(warnings).as(beans[0].getName()).singleElement().asString().contains(why);
     }
 }

@@ -123,6 +123,14 @@ class TestTransactionTest {
             return new JdbcTemplate(pool).queryForObject("select amount from balances", Integer.class);
         }
 
+        @Test
+        void aTestsTransactionNeitherKeepsLocksNorRejectsIds(@Autowired Leasehold client) throws Exception {
+            client.acquire("k").close();
+            bank.plain();
+            assertThat(client.idempotencyKey("plain").run(hold -> "ran")).isEqualTo("ran");
+            assertThat(client.openHolds()).isZero();
+        }
+
         @AfterTransaction
         void theTestLeavesNothingBehind() {
             assertThat(balance()).isZero();
@@ -164,6 +172,7 @@ class TestTransactionTest {
         @Test
         void whatProductionRejectsIsStillRejected() {
             assertThrows(TransactionError.class, () -> caller.call(() -> bank().locked(this::deposit)));
+            assertThrows(TransactionError.class, () -> caller.call(() -> client.idempotencyKey("id").run(hold -> "")));
             assertThrows(TransactionError.class, () -> bank().locked(() -> bank().once("id", "", this::deposit)));
             TestTransaction.end();
             new TransactionTemplate(manager).executeWithoutResult(
@@ -174,6 +183,15 @@ class TestTransactionTest {
     abstract static class JpaCases extends Cases {
         @PersistenceContext
         private EntityManager entities;
+
+        @Test
+        void aServiceMayLockAfterTheTestLoadedEntities(@Autowired Caller service) throws Exception {
+            entities.find(FencedTest.Balance.class, 1);
+            for (int call = 0; call < 2; call++) {
+                assertThat(service.call(() -> bank().plain().key())).isEqualTo("a");
+            }
+            assertThat(bank().locked(this::deposit)).isEqualTo("1");
+        }
 
         @Test
         void entitiesFollowTheSavepoint() throws Exception {

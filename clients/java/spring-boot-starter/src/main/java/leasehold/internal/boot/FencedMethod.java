@@ -10,6 +10,7 @@ import leasehold.Hold;
 import leasehold.IdempotencyKey;
 import leasehold.Leasehold;
 import leasehold.LockOptions;
+import leasehold.internal.AmbientTransaction;
 import leasehold.jdbc.Database;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
@@ -41,8 +42,7 @@ public final class FencedMethod {
     private final DefaultTransactionDefinition definition;
     private final PlatformTransactionManager manager;
     private final DataSource source;
-    /** Null outside a test. */
-    private final TestTransactions tests;
+    private final boolean joinsTests;
 
     public FencedMethod(Method method, Class<?> bean, BeanFactory beans) {
         TransactionAttribute declared = Objects.requireNonNullElseGet(
@@ -62,7 +62,7 @@ public final class FencedMethod {
                     + " DataSource. Declare one, or select it with @Transactional on the method");
         }
         manager = (PlatformTransactionManager) found;
-        tests = beans.getBeanProvider(TestTransactions.class).getIfUnique();
+        joinsTests = beans.getBeanProvider(TestTransactions.class).getIfUnique() != null;
     }
 
     /** Finds the manager in the same order as {@code @Transactional}. Returns null if there is none. */
@@ -112,7 +112,7 @@ public final class FencedMethod {
     }
 
     private PlatformTransactionManager managerOfCall() {
-        if (tests == null || !tests.isCurrent()
+        if (!joinsTests || !AmbientTransaction.isOnlyInTest()
                 || !(TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder)) {
             return manager;
         }

@@ -7,10 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import leasehold.internal.Contents;
+import leasehold.internal.Unfinished;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.http.HttpEntity;
@@ -19,17 +20,14 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Detects results whose work continues after the method returns, and therefore after its lock is released. An
- * asynchronous result is rejected. A lazy or wrapped result may already be finished, so a plain lock only logs a
- * warning. An effect (an id or a fenced transaction) is stricter, because it would record unfinished work as done.
+ * asynchronous result is rejected. A lazy or wrapped result may already be finished, so a plain lock accepts it. An
+ * effect (an id or a fenced transaction) rejects such a declared type, because it would record unfinished work as done.
  */
 public final class Results {
     /** Asynchronous types, listed by name because most applications lack some of these classes. */
     private static final Set<String> NAMES = Set.of("java.util.concurrent.Future", "java.util.concurrent.Callable",
-            "java.util.concurrent.CompletionStage", "java.util.concurrent.Flow$Publisher",
-            "org.reactivestreams.Publisher", "kotlinx.coroutines.Job", "kotlinx.coroutines.flow.Flow",
-            "io.reactivex.rxjava3.core.SingleSource", "io.reactivex.rxjava3.core.MaybeSource",
-            "io.reactivex.rxjava3.core.CompletableSource", "io.reactivex.rxjava3.core.ObservableSource",
-            "io.smallrye.mutiny.Uni", "org.springframework.web.context.request.async.DeferredResult",
+            "java.util.concurrent.CompletionStage", "kotlinx.coroutines.Job",
+            "org.springframework.web.context.request.async.DeferredResult",
             "org.springframework.web.context.request.async.WebAsyncTask",
             "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
             "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody");
@@ -43,7 +41,8 @@ public final class Results {
         protected Kind computeValue(Class<?> type) {
             List<Kind> inherited = Stream.concat(Stream.ofNullable(type.getSuperclass()),
                     Stream.of(type.getInterfaces())).map(this::get).toList();
-            if (NAMES.contains(type.getName()) || inherited.contains(Kind.ASYNCHRONOUS)) {
+            if (NAMES.contains(type.getName()) || Unfinished.isReactive(type)
+                    || inherited.contains(Kind.ASYNCHRONOUS)) {
                 return Kind.ASYNCHRONOUS;
             }
             return LAZY.contains(type.getName()) || inherited.contains(Kind.LAZY) ? Kind.LAZY : Kind.FINISHED;
@@ -57,7 +56,7 @@ public final class Results {
     private Results() {
     }
 
-    public static void checkDeclared(Method method, boolean isEffect, Warnings warnings) {
+    public static void checkDeclared(Method method, boolean isEffect) {
         Class<?>[] parameters = method.getParameterTypes();
         if (parameters.length > 0 && parameters[parameters.length - 1].getName()
                 .equals("kotlin.coroutines.Continuation")) {
@@ -69,13 +68,12 @@ public final class Results {
                 || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class));
         ResolvableType result = ResolvableType.forMethodReturnType(method);
         boolean isCertain = !isAsync && KINDS.get(method.getReturnType()) == Kind.ASYNCHRONOUS;
-        deferredIn(isAsync ? result.as(Future.class).getGeneric() : result, new HashSet<>()).findFirst()
-                .ifPresent(type -> {
-                    if (isEffect || isCertain) {
+        if (isEffect || isCertain) {
+            deferredIn(isAsync ? result.as(Future.class).getGeneric() : result, new HashSet<>()).findFirst()
+                    .ifPresent(type -> {
                         throw new IllegalArgumentException("it returns a " + type.getSimpleName() + HINT);
-                    }
-                    warn(method, warnings);
-                });
+                    });
+        }
     }
 
     /** Returns the lazy or asynchronous types within a type. {@code seen} stops the search on recursive types. */
@@ -99,23 +97,16 @@ public final class Results {
     }
 
     /** Checks the actual result, because the declared type may be as general as {@code Object}. */
-    public static void checkFinished(Method method, Object result, boolean isEffect, Warnings warnings) {
-        for (Object part : Contents.of(result)) {
-            Kind kind = part instanceof Future<?> task && task.isDone() ? Kind.FINISHED : KINDS.get(part.getClass());
-            if (kind == Kind.ASYNCHRONOUS && (part == result || isEffect)) {
-                throw new IllegalStateException(ClassUtils.getQualifiedMethodName(method) + " returned an unfinished "
-                        + part.getClass().getName() + HINT);
-            } else if (kind != Kind.FINISHED) {
-                warn(method, warnings);
-            }
+    public static void checkFinished(Method method, Object result) {
+        // The client waits for a future.
+        if (result != null && KINDS.get(result.getClass()) == Kind.ASYNCHRONOUS
+                && !(result instanceof Future || result instanceof CompletionStage)) {
+            throw new IllegalStateException(ClassUtils.getQualifiedMethodName(method) + " returned an unfinished "
+                    + result.getClass().getName() + HINT);
         }
     }
 
     static boolean isHttpEntity(Class<?> type) {
         return HAS_WEB && HttpEntity.class.isAssignableFrom(type);
-    }
-
-    private static void warn(Method method, Warnings warnings) {
-        warnings.once("The result of " + ClassUtils.getQualifiedMethodName(method) + " may be lazy" + HINT);
     }
 }

@@ -1,6 +1,7 @@
 package leasehold.internal.boot;
 
 import javax.sql.DataSource;
+import leasehold.internal.AmbientTransaction;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.TransactionDefinition;
@@ -41,7 +42,7 @@ final class SavepointManager extends AbstractPlatformTransactionManager implemen
         // The test's own changes must survive a rollback of the work.
         flush();
         jdbc.execute("SAVEPOINT leasehold_test");
-        TransactionSynchronizationManager.bindResource(TestTransactions.class, this);
+        TransactionSynchronizationManager.bindResource(AmbientTransaction.class, this);
     }
 
     @Override
@@ -60,7 +61,7 @@ final class SavepointManager extends AbstractPlatformTransactionManager implemen
 
     @Override
     protected void doCleanupAfterCompletion(Object transaction) {
-        TransactionSynchronizationManager.unbindResource(TestTransactions.class);
+        TransactionSynchronizationManager.unbindResource(AmbientTransaction.class);
     }
 
     @Override

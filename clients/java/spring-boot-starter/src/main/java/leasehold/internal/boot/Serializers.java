@@ -5,13 +5,14 @@ import java.lang.reflect.Type;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import leasehold.IdempotencyKey.Serializer;
+import leasehold.internal.Constants;
+import leasehold.internal.ResultText;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
@@ -46,7 +47,7 @@ public final class Serializers {
     private Serializers() {
     }
 
-    public static Serializer<Object> of(Method method, Class<?> bean, BeanFactory beans, Warnings warnings) {
+    public static Serializer<Object> of(Method method, Class<?> bean, BeanFactory beans) {
         Type type = GenericTypeResolver.resolveType(method.getGenericReturnType(), bean);
         Class<?> raw = ResolvableType.forType(type).toClass();
         if (ClassUtils.isVoidType(raw)) {
@@ -69,7 +70,7 @@ public final class Serializers {
                     ? beans.getBeanProvider(classes.apply("ObjectMapper")).getIfUnique() : null;
             try {
                 if (mapper != null) {
-                    return checked(through(mapper, type, classes), method, warnings);
+                    return checked(through(mapper, type, classes));
                 }
             } catch (ReflectiveOperationException e) {
                 throw new IllegalArgumentException("Jackson cannot store a " + type + ". Return a simpler type", e);
@@ -79,25 +80,26 @@ public final class Serializers {
                 + " String, boolean, int or long");
     }
 
-    /** Warns on write if a replay would differ, because only the first caller has the original result to compare. */
-    private static Serializer<Object> checked(Serializer<Object> json, Method method, Warnings warnings) {
+    /** Checks on write whether a replay would differ, because only the first caller has the original to compare. */
+    private static Serializer<Object> checked(Serializer<Object> json) {
         return new Pair(value -> {
             String text = json.write(value);
-            if (!isReplayable(value, text, json)) {
-                warnings.once("The result of " + ClassUtils.getQualifiedMethodName(method) + " does not equal its copy"
-                        + " read back from JSON, so a replay may lose fields or fail. Return a record with exact types,"
-                        + " or check the JSON mapping and implement equals()");
+            if (text.length() <= Constants.MAX_RESULT_BYTES && wouldDiffer(value, text, json)) {
+                throw new ResultText.NotReplayable();
             }
             return text;
         }, json::read);
     }
 
-    private static boolean isReplayable(Object value, String text, Serializer<Object> json) {
+    private static boolean wouldDiffer(Object value, String text, Serializer<Object> json) throws Exception {
+        Object copy;
         try {
-            return Objects.deepEquals(value, json.read(text));
+            copy = json.read(text);
         } catch (Exception e) {
+            // A replay fails in the same way, with this cause.
             return false;
         }
+        return !Replays.areFaithful(value, text, copy, json.write(copy));
     }
 
     private static Serializer<Object> through(Object mapper, Type type, Function<String, Class<?>> classes)

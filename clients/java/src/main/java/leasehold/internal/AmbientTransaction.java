@@ -1,0 +1,181 @@
+package leasehold.internal;
+
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntSupplier;
+import org.springframework.transaction.NoTransactionException;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** The database transaction that is open on this thread: one of Spring's, or a fenced JDBC transaction. */
+public final class AmbientTransaction {
+    private static final boolean HAS_SPRING = hasSpring();
+    private static final ThreadLocal<AmbientTransaction> FENCED = new ThreadLocal<>();
+    private static volatile IntSupplier jpaEntities = () -> 0;
+
+    private final List<Participant> participants = new ArrayList<>();
+    private final IntSupplier entities;
+    /** How many of the cached JPA entities were loaded by finished work whose lock this transaction keeps. */
+    private int guardedEntities;
+    private boolean isCommitted;
+
+    /** A lock or job run that the transaction keeps. */
+    public interface Participant {
+        /** Throws if the transaction must not commit. */
+        void check();
+
+        /** Called after the commit or rollback. It must not throw. */
+        void afterCompletion(AmbientTransaction transaction);
+    }
+
+    private AmbientTransaction(IntSupplier entities) {
+        this.entities = entities;
+    }
+
+    private static boolean hasSpring() {
+        try {
+            Class<?> manager =
+                    Class.forName("org.springframework.transaction.support.TransactionSynchronizationManager");
+            // Spring may be on the class path while this module is on the module path.
+            AmbientTransaction.class.getModule().addReads(manager.getModule());
+            return true;
+        } catch (ClassNotFoundException e) {
+            return false;
+        }
+    }
+
+    /** Returns null if there is none. A Spring test's own transaction is ignored, because production lacks it. */
+    public static AmbientTransaction current() {
+        AmbientTransaction fenced = FENCED.get();
+        return fenced != null || !HAS_SPRING ? fenced : Spring.current();
+    }
+
+    /** Makes a fenced JDBC transaction current until {@link #complete}, unless an enclosing one outlasts it. */
+    public static AmbientTransaction begin() {
+        AmbientTransaction transaction = new AmbientTransaction(() -> 0);
+        if (current() == null) {
+            FENCED.set(transaction);
+        }
+        return transaction;
+    }
+
+    /** Whether the thread is in its test's transaction, and not in one that would also exist in production. */
+    public static boolean isOnlyInTest() {
+        return HAS_SPRING && Spring.isOnlyInTest();
+    }
+
+    /** Sets the function that counts the JPA entities that this thread has cached. */
+    public static void countEntitiesWith(IntSupplier counter) {
+        jpaEntities = counter;
+    }
+
+    public void add(Participant participant) {
+        participants.add(participant);
+    }
+
+    /** Returns how many cached entities another holder may change before this thread gets a new lock. */
+    public int unguardedEntities() {
+        int count = entities.getAsInt();
+        guardedEntities = Math.min(guardedEntities, count);
+        return count - guardedEntities;
+    }
+
+    /** Counts the entities that were loaded since {@link #unguardedEntities} returned this number as guarded. */
+    public void guardEntitiesExcept(int unguarded) {
+        guardedEntities = Math.max(0, entities.getAsInt() - unguarded);
+    }
+
+    public void check() {
+        participants.forEach(Participant::check);
+    }
+
+    public void markCommitted() {
+        isCommitted = true;
+    }
+
+    public boolean isCommitted() {
+        return isCommitted;
+    }
+
+    public void complete() {
+        if (FENCED.get() == this) {
+            FENCED.remove();
+        }
+        participants.forEach(participant -> participant.afterCompletion(this));
+    }
+
+    /** Only this class requires spring-tx. */
+    private static final class Spring implements TransactionSynchronization {
+        private static final String TESTS = "org.springframework.test.context.transaction.TestTransaction";
+        /** {@code TestTransaction.isActive}, or null without spring-test. */
+        private static final Method IS_TEST_ACTIVE = ClassUtils.isPresent(TESTS, Spring.class.getClassLoader())
+                ? ClassUtils.getMethod(ClassUtils.resolveClassName(TESTS, Spring.class.getClassLoader()), "isActive")
+                : null;
+
+        /** A read-only transaction loses no update, and a test's transaction also caches the test's fixtures. */
+        private final AmbientTransaction transaction = new AmbientTransaction(
+                TransactionSynchronizationManager.isCurrentTransactionReadOnly() || isTestActive() ? () -> 0
+                        : jpaEntities);
+
+        static AmbientTransaction current() {
+            if (!TransactionSynchronizationManager.isSynchronizationActive()
+                    || !TransactionSynchronizationManager.isActualTransactionActive() || isOnlyInTest()) {
+                return null;
+            }
+            // Spring suspends synchronizations with their transaction, so this never finds an outer one.
+            for (TransactionSynchronization each : TransactionSynchronizationManager.getSynchronizations()) {
+                if (each instanceof Spring own) {
+                    return own.transaction.isCommitted ? null : own.transaction;
+                }
+            }
+            Spring own = new Spring();
+            TransactionSynchronizationManager.registerSynchronization(own);
+            return own.transaction;
+        }
+
+        private static boolean isTestActive() {
+            return IS_TEST_ACTIVE != null && (Boolean) ReflectionUtils.invokeMethod(IS_TEST_ACTIVE, null);
+        }
+
+        static boolean isOnlyInTest() {
+            // Child threads inherit `TestTransaction`, so also check the name, which only a test's or an aspect's
+            // transaction has. The starter binds the resource while a savepoint stands in for a fenced transaction.
+            if (!isTestActive() || TransactionSynchronizationManager.hasResource(AmbientTransaction.class)
+                    || TransactionSynchronizationManager.getCurrentTransactionName() == null) {
+                return false;
+            }
+            try {
+                TransactionAspectSupport.currentTransactionStatus();
+                return false;
+            } catch (NoTransactionException e) {
+                return true;
+            }
+        }
+
+        /** Runs first, so that the application's {@code afterCommit} callbacks count as outside the transaction. */
+        @Override
+        public int getOrder() {
+            return HIGHEST_PRECEDENCE;
+        }
+
+        @Override
+        public void afterCommit() {
+            transaction.markCommitted();
+        }
+
+        @Override
+        public void beforeCommit(boolean isReadOnly) {
+            transaction.check();
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            transaction.isCommitted = status == STATUS_COMMITTED;
+            transaction.complete();
+        }
+    }
+}
