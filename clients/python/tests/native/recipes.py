@@ -19,6 +19,7 @@ import tempfile
 import unittest
 import urllib.error
 import urllib.request
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -61,8 +62,8 @@ def write_report(fence):
     with concurrent.futures.ThreadPoolExecutor() as pool:  # it fails while Python shuts down
         pool.submit(int)
 
-async def charge(*words):
-    return await asyncio.to_thread(work, *words)
+async def charge(name, fence, **_):
+    return await asyncio.to_thread(work, name, fence)
 """
 
 # Each test has its own queue, and sees how each task ended and how often the work was done by then.
@@ -128,10 +129,10 @@ class RecipeTest(unittest.TestCase):
             self.address, fd = server.getsockname(), server.fileno()
             return self.start([word.format(fd=fd) for word in command], pass_fds=[fd])
 
-    def get(self, path: str, data: bytes | None = None) -> bytes:
+    def get(self, path: str, data: bytes | None = None, key: str = "") -> bytes:
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         url = f"http://127.0.0.1:{self.address[1]}{path}"
-        headers = {"Content-Type": "application/json"}
+        headers = {"Content-Type": "application/json", "Idempotency-Key": key or str(uuid.uuid4())}
         with direct.open(urllib.request.Request(url, data, headers), timeout=PATIENCE) as answer:
             return answer.read()
 
@@ -308,12 +309,28 @@ class FastApiTest(RecipeTest):
             list(pool.map(self.get, ["/accounts/7/charges"] * 6, [b""] * 6))
         self.assertEqual(len(self.lines("7.done")), 6)
 
+    def test_a_retry_after_a_disconnect_charges_once(self) -> None:
+        self.plan("7", "stay")
+        self.server()
+        key = self.disconnect_in_a_charge()
+        with ThreadPoolExecutor() as pool:
+            retry = pool.submit(self.get, "/accounts/7/charges", b"", key)
+            until(lambda: self.locks.inspect("accounts/7")["waiters"])
+            self.go_on()
+            self.assertEqual([str(json.loads(retry.result())["charge"])], self.lines("7.done"))
+        self.assertEqual(len(self.lines("7.begun")), 1)
+
+    def disconnect_in_a_charge(self) -> str:
+        with socket.create_connection(self.address) as client:
+            headers = f"Host: api\r\nIdempotency-Key: {(key := str(uuid.uuid4()))}"
+            client.sendall(f"POST /accounts/7/charges HTTP/1.1\r\n{headers}\r\n\r\n".encode())
+            self.lines("7.begun", 1)
+        return key
+
     def test_charges_outlast_a_disconnect_and_a_shutdown(self) -> None:
         self.plan("7", "stay")
         server = self.server()
-        with socket.create_connection(self.address) as client:
-            client.sendall(b"POST /accounts/7/charges HTTP/1.1\r\nHost: api\r\n\r\n")
-            self.lines("7.begun", 1)
+        self.disconnect_in_a_charge()
         with ThreadPoolExecutor() as pool:
             second = pool.submit(self.get, "/accounts/7/charges", b"")
             until(lambda: self.locks.inspect("accounts/7")["waiters"])
