@@ -21,7 +21,7 @@ SCHEDULE = "every_ms cron zone version no_later_than_ms".split()
 NOT_OFFERED = {"campaign": ["note"], "begin": ["migration"]}
 #: The method that runs each operation in a `with` block.
 BLOCKS = {"acquire": "lock", "acquire_all": "lock_all", "acquire_any": "lock_any"}
-BLOCKS |= {"campaign": "lead", "begin": "job"}
+BLOCKS |= {"campaign": "lead", "begin": "run_job"}
 
 
 class Shape(NamedTuple):

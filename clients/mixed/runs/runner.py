@@ -14,7 +14,8 @@ style, address, key, work, *pairs = sys.argv[1:]
 given = dict(pair.split("=") for pair in pairs)
 options = {it[:-3]: int(value) / 1000 for it, value in given.items() if it.endswith("_ms")}
 history = False if "RUN_HISTORY" in os.environ else None
-client, skips, cancel = leasehold.Client(address, history=history), [], threading.Event()
+client = leasehold.Client(address, history=history, failure_messages=True)
+skips, cancel = [], threading.Event()
 
 
 class WorkError(Exception):

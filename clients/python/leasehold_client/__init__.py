@@ -10,9 +10,7 @@
 
     with client.lead("scheduler", "10.0.0.7:8080") as leader:    # waits until it leads
         serve(leader)
-    with client.job("report", cron="0 3 * * *", zone="UTC", no_later_than=300) as turn:
-        if turn:    # None if another machine does it
-            write_report(fence=turn.fence)
+    client.run_job("report", write_report, cron="0 3 * * *", zone="UTC")    # on one machine
     client.migrate("schema", "v42", alter_tables)    # returns only when v42 is done
 
 The lock is a lease. A thread renews it. If no renewal succeeds in time, the lock is lost, and

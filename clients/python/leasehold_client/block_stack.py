@@ -3,16 +3,19 @@ locks, and detecting calls that would deadlock."""
 
 from __future__ import annotations
 
+import contextlib
 import contextvars
+import sys
 import threading
 import weakref
 from typing import Any, NamedTuple
 
 from .errors import Nested
 from .introspection import waits_for
-from .logs import warn_once
+from .process import this_process
 from .steps import running_task
 from .transport import MAX_ENCLOSING_HOLDS, EnclosingHold, LockRequest, Transport
+from .wishes import Fields
 
 #: The thread or task that runs a block, its hold, and its options. The options are None if the hold
 #: was acquired before the block.
@@ -22,9 +25,10 @@ EnclosingBlock = tuple["weakref.ref[Any]", Any, "dict[str, Any] | None"]
 # block records who runs it. A pool thread gets a new context for each work item.
 BLOCK_STACK: contextvars.ContextVar[tuple[EnclosingBlock, ...]]
 BLOCK_STACK = contextvars.ContextVar("leasehold", default=())
+#: While a blocking call prepares its request, the task whose event loop it is about to block.
+BLOCKING_TASK: contextvars.ContextVar[Any] = contextvars.ContextVar("blocking", default=None)
 REENTRANT_ADVICE = (
-    " If both calls are `lock`, `try_lock` or `locked`, you can instead pass `reentrant=True` to "
-    "both."
+    " If both calls are `lock` or `locked`, you can instead pass `reentrant=True` to both."
 )
 
 
@@ -37,6 +41,33 @@ class InnerBlock(EnclosingBlock):
 
 def caller() -> Any:
     return running_task() or threading.current_thread()
+
+
+def trio_task() -> Any:
+    if (trio := sys.modules.get("trio.lowlevel")) is not None:
+        with contextlib.suppress(RuntimeError):
+            return trio.current_task()
+    return None
+
+
+def any_task() -> Any:
+    """Returns the current asyncio or trio task, or None."""
+    return running_task() or trio_task()
+
+
+def shares_locks(one: Transport, other: Transport) -> bool:
+    return one is other or (one.name == other.name and not one.name.startswith("memory:"))
+
+
+def covers(outer: Fields, inner: Fields) -> bool:
+    """Whether a hold with the `outer` options guarantees everything that `inner` requests."""
+    return (
+        outer.get("slots") == inner.get("slots")
+        and bool(outer.get("stored_slots")) == bool(inner.get("stored_slots"))
+        and (outer.get("units") or 1) >= (inner.get("units") or 1)
+        and bool(inner.get("shared") or not outer.get("shared"))
+        and inner.get("sequence") in (None, outer.get("sequence"))
+    )
 
 
 def open_blocks() -> tuple[EnclosingBlock, ...]:
@@ -65,32 +96,46 @@ def push_block(block: EnclosingBlock) -> None:
 
 
 def reject_nested_lock(transport: Transport, key: str, request: LockRequest) -> None:
-    """Raises Nested if this caller's own enclosing blocks would keep the request waiting. Another
-    task's reentrant block only causes a warning, because it may not be waiting for this caller."""
-    units, slots = request.fields.get("units") or 1, request.fields.get("slots") or 1
-    for owner, held, options in BLOCK_STACK.get():
-        is_own = owner() is caller()
-        if options is None or held._transport is not transport or not (is_own or held._entries):
-            continue
+    """Raises Nested if this caller's own enclosing blocks would keep the request waiting."""
+    owns = [(it, options) for owner, it, options in BLOCK_STACK.get() if owner() is caller()]
+    holds = [it for it, options in owns if options is not None and it._transport is transport]
+    if (held := blocker_among(holds, key, request.fields)) is not None:
+        raise Nested(
+            f"the lock on {key!r} is nested in a block that already holds it, and would deadlock. "
+            "Lock the key in only one call, and pass its hold to the code that needs it."
+            + ("" if hasattr(held, "fences") else REENTRANT_ADVICE)
+        )
+
+
+def reject_blocked_loop(transport: Transport, keys: list[str], fields: Fields, task: Any) -> None:
+    """Raises Nested if a blocking wait in `task` would stop the other tasks that hold all `keys`.
+    """
+    holds = []
+    for held in list(this_process().holds.values()):
+        thread, holder = getattr(held, "_holder", None) or (None, None)
+        if thread == threading.get_ident() and holder and holder() not in (None, task):
+            if not getattr(holder(), "done", bool)() and shares_locks(held._transport, transport):
+                holds.append(held)
+    if all(blocker_among(holds, key, fields) for key in keys):
+        raise Nested(
+            f"another task of this event loop holds {keys[0]!r}, and could never release it while "
+            "this call blocks the loop. Use `async with client.lock(…)`, an `async def` function "
+            "or the `_async` method. With trio, call this in a thread."
+        )
+
+
+def blocker_among(holds: list[Any], key: str, fields: Fields) -> Any:
+    """Returns a hold that leaves no room for a request with these fields, or None."""
+    units = fields.get("units") or 1
+    for held in holds:
         if key in getattr(held, "fences", (held.key,)) and held.remaining() > 0.0:
-            if request.fields.get("stored_slots") and options.get("stored_slots"):
-                continue  # only the store knows whether there is room
-            needed = units + (options.get("units") or 1)
-            if (request.fields.get("shared") and options.get("shared")) or needed <= slots:
-                units = needed if is_own else units
-            elif is_own:
-                raise Nested(
-                    f"the lock on {key!r} is nested in a block that already holds it, and would "
-                    "deadlock. Lock the key in only one call, and pass its hold to the code that "
-                    f"needs it.{'' if hasattr(held, 'fences') else REENTRANT_ADVICE}"
-                )
-            else:
-                warn_once(
-                    "the reentrant lock on %r is held by the task or thread that started this one, "
-                    "and is not shared with it. This call will deadlock if the holder waits for "
-                    "it, as with `gather` or `wait_for`. Pass the hold instead of locking again.",
-                    key,
-                )
+            # With `stored_slots`, only the store knows whether there is room.
+            own = held._fields
+            if not any(fields.get(it) and own.get(it) for it in ("shared", "stored_slots")):
+                units += own.get("units") or 1
+                if units > (fields.get("slots") or 1):
+                    return held
+    return None
 
 
 def reject_nested_job(transport: Transport, key: str) -> None:
@@ -105,24 +150,15 @@ def reject_nested_job(transport: Transport, key: str) -> None:
 
 
 def reject_nested_id(transport: Transport, key: str, wait: float | None) -> None:
-    """Raises Nested if the work for this idempotency key is itself waiting for this call. Other
-    tasks and threads that inherited its context only get a warning, because the work may not be
-    waiting for them."""
+    """Raises Nested if the work for this idempotency key is itself waiting for this call."""
     for owner, held, _ in open_blocks() if wait is None or wait > 0 else ():
-        is_shared = held._transport.name == transport.name and not transport.name.startswith(
-            "memory:"
-        )
-        if (
-            held._idempotency_key == key
-            and not held._is_over()
-            and (is_shared or held._transport is transport)
-        ):
-            message = "the call for idempotency key %r is nested in the work for the same key"
+        is_held = held._idempotency_key == key and not held._is_over()
+        if is_held and shares_locks(held._transport, transport):
             if owner() is threading.current_thread() or waits_for(owner(), caller()):
-                raise Nested(f"{message % key} and would deadlock. Use a different key.")
-            warn_once(
-                f"{message}. It will deadlock if that work waits for this task or thread.", key
-            )
+                raise Nested(
+                    f"the call for idempotency key {key!r} is nested in the work for the same key "
+                    "and would deadlock. Use a different key."
+                )
 
 
 class Closer(NamedTuple):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Callable, Iterator
 from types import TracebackType
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, Generic, NoReturn, TypeVar, cast
 
 from .block_stack import caller
 from .claims import Claim
@@ -19,7 +19,18 @@ from .transport import Feed
 Entered = TypeVar("Entered", bound="Held | None")
 
 
-class Block(Generic[Entered]):
+class NoTruthValue:
+    """Rejects `if client.lock(key):`, whose body would run without the lock."""
+
+    def __bool__(self) -> NoReturn:
+        raise TypeError(
+            "a block takes its lock only in a `with` statement, so it cannot be used as a "
+            "condition. Use `with client.lock(key, wait=0):` and catch NotAcquired, or "
+            "`if held := client.try_acquire(key):` followed by `with held:`."
+        )
+
+
+class Block(NoTruthValue, Generic[Entered]):
     """Holds a lock for one `with` or `async with` block.
 
     With asyncio, a task that is cancelled while waiting leaves the queue and holds nothing. Losing

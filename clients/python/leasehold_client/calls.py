@@ -10,10 +10,12 @@ from typing import TYPE_CHECKING, Any
 
 from .background import BackgroundTask, background
 from .block_stack import (
+    BLOCKING_TASK,
     Closer,
     can_wait_for,
     enclosing_holds,
     open_blocks,
+    reject_blocked_loop,
     reject_nested_job,
     reject_nested_lock,
 )
@@ -27,16 +29,19 @@ from .generated.options import (
 )
 from .holds import Held, HeldAll, Leader
 from .jobs.turns import Turn, without_turn
-from .mistakes.options import FORWARDERS, unknown_option
+from .logs import warn
+from .mistakes.options import unknown_option
 from .native.credentials import CredentialsCallback
 from .process import this_process
 from .shapes import Decision, decision_of
 from .steps import Cancel, Pending, Steps, Wait, raise_if, running_task, started
 from .system import now, process_id
 from .telemetry.spans import traced
-from .transport import LockRequest, RateRequest, Terms, Transport
+from .transactions.ambient import KeptLock, KeptRun, Loan, kept_lock, kept_locks, wait_in_seconds
+from .transport import MAX_ENCLOSING_HOLDS, LockRequest, RateRequest, Terms, Transport
 from .wishes import (
     DEFAULT_TTL,
+    DEFAULT_WAIT,
     ConfiguredUrl,
     Duration,
     Skip,
@@ -72,6 +77,7 @@ class Calls:
         credentials: CredentialsCallback | None = None,
         credentials_command: Iterable[str] | None = None,
         metric_keys: Iterable[str] | None = None,
+        failure_messages: bool = False,
     ) -> None:
         lingers = in_seconds("linger", linger)
         timeout = in_seconds("response_timeout", response_timeout)
@@ -80,6 +86,8 @@ class Calls:
             raise ValueError("`response_timeout` must be greater than 0")
         if history is not None and not isinstance(history, bool):
             raise TypeError(f"`history` must be True or False, not {type(history).__name__}")
+        if not isinstance(failure_messages, bool):
+            raise TypeError("`failure_messages` must be True or False")
         self.addresses, self.token, self.tls = addresses, token, tls
         self.is_configured = isinstance(addresses[0], ConfiguredUrl)
         if credentials is not None and not callable(credentials):
@@ -89,7 +97,7 @@ class Calls:
         command = strings_of("credentials_command", credentials_command)
         keys = strings_of("metric_keys", metric_keys)
         self.options = StoreOptions(
-            demand, history, lingers or 0.0, timeout, credentials, command, keys
+            demand, history, lingers or 0.0, timeout, credentials, command, keys, failure_messages
         )
         #: Lets unpickled copies of a `Client` share one instance of this class. Their settings
         #: cannot identify it, because two copies of a credentials callback may not compare equal.
@@ -169,10 +177,14 @@ class Calls:
         if transport is None or process.ending_thread is not None:
             transport = self.transport()
             process.stop_if_ending()
-        if open_blocks():
-            if wait is None or wait > 0:
+        if wait is None or float(wait) > 0:
+            if open_blocks():
                 reject_nested_lock(transport, key, request)
-            request = request._replace(within=request.within or enclosing_holds(transport))
+            if (task := BLOCKING_TASK.get()) is not None:
+                reject_blocked_loop(transport, [key], request.fields, task)
+        if not request.within and ((kept := kept_locks(transport)) or open_blocks()):
+            within = (*[(it.key, it._handle) for it in kept], *enclosing_holds(transport))
+            request = request._replace(within=within[-MAX_ENCLOSING_HOLDS:])
         return transport, request
 
     def terms(self, ttl: Duration, owner: str | None, max_hold: Any, detached: bool) -> Terms:
@@ -191,12 +203,13 @@ class Calls:
         key: str,
         *,
         ttl: Duration = DEFAULT_TTL,
-        wait: Duration | None = None,
+        wait: Duration | None = DEFAULT_WAIT,
         owner: str | None = None,
         cancel: Cancel | None = None,
         max_hold: Duration | None = None,
         detached: bool = False,
         fail_on_deadlock: bool = False,
+        until_commit: bool = True,
         **options: Any,
     ) -> Steps[Held]:
         fields = acquire_fields(**options)
@@ -205,15 +218,15 @@ class Calls:
             if fields or fail_on_deadlock
             else DEFAULT_REQUEST
         )
-        seconds = None if wait is None else in_seconds("wait", wait)
+        seconds = wait_in_seconds(wait)
         transport, request = self.prepare(key, request, seconds, cancel)
         terms = self.terms(ttl, owner, max_hold, bool(detached))
-        held = Held(
-            transport,
-            key,
-            (yield from traced(key, transport.acquire(key, request, terms, seconds))),
-        )
-        held._is_detached = detached
+        if kept := kept_lock(transport, key, None if detached else fields):
+            claim = borrow(transport, kept)
+        else:
+            claim = traced(key, transport.acquire(key, request, terms, seconds))
+        held = Held(transport, key, (yield from claim))
+        held._is_detached, held._fields, held._until_commit = detached, fields, until_commit
         return held
 
     def try_acquire(self, key: str, **options: Any) -> Steps[Held | None]:
@@ -235,27 +248,43 @@ class Calls:
 
     def acquire_all(self, keys: Iterable[str], **options: Any) -> Steps[HeldAll]:
         named = listed_keys(keys)
-        wait, cancel = in_seconds("wait", options.pop("wait", None)), options.pop("cancel", None)
+        wait = wait_in_seconds(options.pop("wait", DEFAULT_WAIT))
+        cancel, until_commit = options.pop("cancel", None), options.pop("until_commit", True)
         terms, fails = self._terms_from(options), bool(options.pop("fail_on_deadlock", False))
         if terms.detached:
             raise Invalid("`detached` needs a single key. Acquire each key separately.", 422)
         request = LockRequest(acquire_all_fields(**options), fails)
         for key in named:
             transport, request = self.prepare(key, request, wait, cancel)
-        handles = yield from traced(named, transport.acquire_all(named, request, terms, wait))
-        return HeldAll(transport, named, handles)
+        kept = {key: it for key in named if (it := kept_lock(transport, key, request.fields))}
+        handles: dict[str, Any] = {}
+        if rest := [it for it in named if it not in kept]:
+            granted = yield from traced(rest, transport.acquire_all(rest, request, terms, wait))
+            handles = {key: granted[at] for at, key in enumerate(rest)}
+        else:
+            handles[named[0]] = yield from borrow(transport, kept[named[0]])
+        held = HeldAll(transport, named, [handles.get(it) or Loan(kept[it]) for it in named])
+        held._fields, held._until_commit = request.fields, until_commit
+        return held
 
     def acquire_any(self, keys: Iterable[str], **options: Any) -> Steps[Held]:
         named = listed_keys(keys)
-        wait, cancel = in_seconds("wait", options.pop("wait", None)), options.pop("cancel", None)
+        wait = wait_in_seconds(options.pop("wait", DEFAULT_WAIT))
+        cancel, until_commit = options.pop("cancel", None), options.pop("until_commit", True)
         check_call(named[0], wait)
         # The 0 skips the nesting check: if an outer block holds one key, another may become free.
         transport, _ = self.prepare(named[0], LockRequest(), 0, cancel)
         terms = self._terms_from(options)
-        claim = transport.acquire_any(named, acquire_any_fields(**options), terms, wait)
-        handle = yield from traced(named, claim)
+        fields = acquire_any_fields(**options)
+        if (wait is None or float(wait) > 0) and (task := BLOCKING_TASK.get()) is not None:
+            reject_blocked_loop(transport, named, fields, task)
+        kept = [it for it in kept_locks(transport) if it.key in named and it.serves(fields)]
+        if kept and not terms.detached:
+            handle = yield from borrow(transport, kept[0])
+        else:
+            handle = yield from traced(named, transport.acquire_any(named, fields, terms, wait))
         held = Held(transport, handle.key, handle)
-        held._is_detached = terms.detached
+        held._is_detached, held._fields, held._until_commit = terms.detached, fields, until_commit
         return held
 
     def campaign(
@@ -273,6 +302,7 @@ class Calls:
     ) -> Steps[Leader]:
         request = LockRequest(campaign_fields(note=note, **options), bool(fail_on_deadlock))
         transport, request = self.prepare(key, request, seconds := in_seconds("wait", wait), cancel)
+        kept_lock(transport, key, None)
         terms = self.terms(ttl, owner, max_hold, False)
         return Leader(
             transport,
@@ -295,20 +325,27 @@ class Calls:
         fields = begin_fields(**options)
         if on_skip is not None and not callable(on_skip):
             raise TypeError(f"`on_skip` must be a function, not {type(on_skip).__name__}")
-        transport, _ = self.prepare(key, LockRequest(), seconds := in_seconds("wait", wait), cancel)
+        transport, _ = self.prepare(key, LockRequest(), seconds := wait_in_seconds(wait), cancel)
         reject_nested_job(transport, key)
+        # A call that does not wait skips a job whose run is waiting for the commit.
+        runs = [it.key for it in kept_locks(transport) if isinstance(it, KeptRun)]
+        if seconds != 0 or key not in runs:
+            kept_lock(transport, key, None)
         terms = self.terms(ttl, owner, max_hold, False)
         fields.update({it: in_seconds(it[:-3], fields[it]) for it in fields if it.endswith("_ms")})
         begun = yield from traced(key, transport.begin(key, fields, terms, seconds))
         if isinstance(begun, dict):
             without_turn(key, begun, on_skip)
             return None
-        return Turn(transport, key, begun, cancel, "migration" in fields)
+        turn = Turn(transport, key, begun, cancel, "migration" in fields)
+        turn._stores_messages = self.options.failure_messages
+        return turn
 
     def adopt(self, key: str, token: str) -> Steps[Held]:
         transport, _ = self.prepare(key, LockRequest(), 0, None)
         held = Held(transport, key, (yield from transport.adopt(key, token)))
-        held._is_detached = True
+        held._is_detached = held._until_commit = True
+        held._fields = {"adopted": True}  # its mode is unknown
         return held
 
     def decide(
@@ -370,17 +407,29 @@ class Calls:
         yield from background().stop_when_idle()
 
 
-FORWARDERS[Calls.try_acquire.__code__] = "try_lock"
+def borrow(transport: Transport, kept: KeptLock) -> Steps[Any]:
+    """Acquires a lock that the caller's transaction has kept, without a request."""
+    pending = Pending()
+    pending.close_count = transport.close_count
+    yield pending
+    return Loan(kept)
 
 
 def close_client(transport: Transport, holds: list[Any], closers: list[Closer]) -> Steps[None]:
-    """Revokes and releases the holds. `closers` is empty until a caller waits for the close."""
+    """Revokes the holds, and releases those whose blocks have exited. `closers` is empty until a
+    caller waits for the close."""
     until = now() + BLOCK_EXIT_TIMEOUT
     for hold in holds:
         hold._recall()
     for hold in holds:
         while can_wait_for(hold, next(iter(closers), None)) and now() < until:
             yield Wait(now() + 0.005)
-    for releasing in [started(hold._release()) for hold in holds]:
+    open_holds: set[Any] = set(this_process().holds.copy().values())
+    running = {it for it in holds if it._is_in_block and it in open_holds}
+    if late := [it.key for it in running if can_wait_for(it, next(iter(closers), None))]:
+        message = "the client was closed while work under %s is still running. Those locks stay "
+        warn(message + "held until their blocks exit.", ", ".join(map(repr, sorted(late))))
+    for releasing in [started(hold._release()) for hold in holds if hold not in running]:
         yield from releasing
-    yield from transport.close()
+    if not running:  # closing the transport would release their locks
+        yield from transport.close()

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any, TypeVar
 
+from .block_stack import BLOCKING_TASK, any_task
 from .drivers import need_asyncio, run, run_async
 from .errors import Cancelled, closed_during_wait
 from .holds import Held
@@ -25,13 +26,19 @@ class Claim:
     _pending = Pending()
 
     def take(self, steps: Steps[Taken], cancel: Cancel | None) -> Taken:
-        self._pending = next(steps)  # the request is not sent until it is waited for
+        task = any_task()
+        token = BLOCKING_TASK.set(task)
+        try:
+            self._pending = next(steps)  # the request is not sent until it is waited for
+        finally:
+            BLOCKING_TASK.reset(token)
         held: Taken = run(steps, cancel, self._pending)
         self.held = held
         if held is not None:
+            held._note_task(task)
             held._keep()
             if cancel is not None and cancel.is_set():
-                held.release()
+                run(held._release())
                 raise Cancelled("the wait was cancelled")
             self._reject_after_close()
         return held
@@ -41,6 +48,7 @@ class Claim:
         held: Taken = await run_async(steps, task, self._pending)
         self.held = held
         if held is not None:
+            held._note_task(task)
             held._keep()
             self._reject_after_close()
         return held
@@ -63,10 +71,7 @@ def take_hold(steps: Steps[Taken], cancel: Cancel | None) -> Taken:
     """Acquires a hold for a client method that returns it without a block."""
     claim = Claim()
     try:
-        held = claim.take(steps, cancel_of_call(2, cancel))
-        if held is not None:
-            held._warn_if_dropped()
-        return held
+        return claim.take(steps, cancel_of_call(2, cancel))
     except BaseException:
         claim.abandon()
         raise
@@ -76,10 +81,7 @@ async def take_hold_async(steps: Steps[Taken]) -> Taken:
     """Async version of `take_hold`."""
     claim, task = Claim(), need_asyncio()
     try:
-        held = await claim.take_async(steps, task)
-        if held is not None:
-            held._warn_if_dropped()
-        return held
+        return await claim.take_async(steps, task)
     except BaseException:
         claim.abandon()
         raise

@@ -15,15 +15,22 @@ from .generated.options import HoldOptions, JobOptions, LockOptions, MigrationOp
 from .holds import Held, HeldAll, Leader
 from .jobs.turns import Turn
 from .logs import log_writer
-from .mistakes.options import explains_options
+from .mistakes.options import explains_options, unknown_attribute
 from .mutex import Mutex
 from .native.credentials import CredentialsCallback
 from .recipes.methods import Function, Recipes
 from .recipes.reentrant import ReentrantBlock
 from .shapes import Decision, History, JobStatus, Line, Party
 from .steps import Steps
-from .wishes import DEFAULT_TTL, ConfiguredUrl, Duration, RateOptions, Skip
-from .work import decorator, for_migration, require_finished, run_work, run_work_async
+from .wishes import DEFAULT_TTL, DEFAULT_WAIT, ConfiguredUrl, Duration, RateOptions, Skip
+from .work import (
+    decorator,
+    for_migration,
+    require_finished,
+    require_finished_async,
+    run_work,
+    run_work_async,
+)
 
 if TYPE_CHECKING:
     import ssl
@@ -53,6 +60,7 @@ class Client(Recipes):
         credentials  a sync or async function that returns the current password or `Credentials`
         credentials_command  a command and its arguments, which prints the credentials
         metric_keys  the keys that get their own metric series, such as ["migrate", "jobs/*"]
+        failure_messages  also stores the message of a job's exception, which may contain secrets
     """
 
     def __init__(
@@ -67,6 +75,7 @@ class Client(Recipes):
         credentials: CredentialsCallback | None = None,
         credentials_command: Iterable[str] | None = None,
         metric_keys: Iterable[str] | None = None,
+        failure_messages: bool = False,
     ) -> None:
         if not gateways:
             raise ValueError(
@@ -81,7 +90,7 @@ class Client(Recipes):
             )
         if demand is not None and not isinstance(demand, str):
             demand = ",".join(demand)
-        more = (response_timeout, credentials, credentials_command, metric_keys)
+        more = (response_timeout, credentials, credentials_command, metric_keys, failure_messages)
         self._calls = Calls(gateways, token, tls, demand or None, history, linger, *more)
 
     @classmethod
@@ -95,6 +104,7 @@ class Client(Recipes):
         credentials: CredentialsCallback | None = None,
         credentials_command: Iterable[str] | None = None,
         metric_keys: Iterable[str] | None = None,
+        failure_messages: bool = False,
     ) -> Client:
         """Creates a client for the store that LEASEHOLD_STORE or a configuration file names, and
         raises `Invalid` if there is none. Requires the native package."""
@@ -107,7 +117,16 @@ class Client(Recipes):
             credentials=credentials,
             credentials_command=credentials_command,
             metric_keys=metric_keys,
+            failure_messages=failure_messages,
         )
+
+    @classmethod
+    def from_url(cls, url: str, **settings: Any) -> Self:
+        """The same as `Client(url, …)`."""
+        return cls(url, **settings)
+
+    if not TYPE_CHECKING:  # type checkers would accept any name
+        __getattr__ = unknown_attribute
 
     def __getstate__(self) -> dict[str, Any]:
         """Pickles the settings, including the password or token, but not the holds."""
@@ -140,8 +159,8 @@ class Client(Recipes):
         """Releases this client's locks. Waiting calls raise Invalid, and later calls reconnect.
 
         The holds are first marked as lost, so their blocks are cancelled or get Lost. Blocks in
-        other threads and tasks then have three seconds to exit before all locks are released. A job
-        that finishes within that time is recorded.
+        other threads and tasks then have three seconds to exit, and a job that finishes is
+        recorded. A block that is still running keeps its lock, and releases it when it exits.
         """
         run(self._calls.close(True))
         log_writer().finish(1.0)
@@ -164,23 +183,8 @@ class Client(Recipes):
         and thread or task. Only the outermost block releases the lock.
         """
         if reentrant:
-            return ReentrantBlock(self._calls, self._calls.acquire, key, options)
+            return ReentrantBlock(self._calls, key, options)
         return Block(self._calls.acquire, (key,), options)
-
-    def try_lock(
-        self, key: str, *, reentrant: bool = False, **options: Unpack[LockOptions]
-    ) -> Block[Held | None]:
-        """Holds a lock for a `with` block if it is free, and yields None if it is busy.
-
-            with client.try_lock("cache/refresh") as held:
-                if held:
-                    refresh(fence=held.fence)
-
-        Otherwise has the options and errors of `lock`, but `wait` defaults to 0.
-        """
-        if reentrant:
-            return ReentrantBlock(self._calls, self._calls.try_acquire, key, options)
-        return Block(self._calls.try_acquire, (key,), options)
 
     def mutex(
         self,
@@ -190,10 +194,11 @@ class Client(Recipes):
         owner: str | None = None,
         note: str | None = None,
         max_hold: Duration | None = None,
+        until_commit: bool = True,
     ) -> Mutex:
         """Returns a lock with the interface of `threading.Lock`. See `acquire` for the options."""
         options = {"ttl": ttl, "owner": owner, "note": note, "max_hold": max_hold}
-        return Mutex(self._calls, key, options)
+        return Mutex(self._calls, key, {**options, "until_commit": until_commit})
 
     def lock_all(self, keys: Iterable[str], **options: Unpack[LockOptions]) -> Block[HeldAll]:
         """Holds all of these locks, or none, for a `with` block. Any key order is deadlock-free.
@@ -218,17 +223,18 @@ class Client(Recipes):
             def send_invoice(invoice):
                 send(invoice, fence=current_hold().fence)
 
-        Calls have the errors of `lock`. Raises TypeError if the function is or returns a generator,
-        or returns a coroutine, because that work would run after the release.
+        Calls have the errors of `lock`, and wait for a returned future. Raises TypeError if `key`
+        is a template such as "invoices/{invoice}". Also raises it if the function is or returns a
+        generator, or returns a coroutine, because that work would run after the release.
         """
 
         def call(key: str, work: Callable[[], Any]) -> Any:
             with self.lock(key, reentrant=reentrant, **options):
-                return require_finished(key, work())
+                return require_finished(key, work(), raises=False)
 
         async def call_async(key: str, work: Callable[[], Any]) -> Any:
             async with self.lock(key, reentrant=reentrant, **options):
-                return require_finished(key, await work(), True)
+                return await require_finished_async(key, await work(), raises=False)
 
         return decorator(key, call, call_async)
 
@@ -237,7 +243,7 @@ class Client(Recipes):
         key: str,
         *,
         ttl: Duration = DEFAULT_TTL,
-        wait: Duration | None = None,
+        wait: Duration | None = DEFAULT_WAIT,
         owner: str | None = None,
         cancel: threading.Event | None = None,
         # BEGIN options of acquire, which tools/generate.py writes
@@ -252,6 +258,7 @@ class Client(Recipes):
         max_hold: Duration | None = None,
         detached: bool = False,
         fail_on_deadlock: bool = False,
+        until_commit: bool = True,
     ) -> Held:
         """Acquires a lock and returns a `Held`, which you must `release` or use in a `with` block.
 
@@ -268,12 +275,15 @@ class Client(Recipes):
         overtaken. See `LockOptions` for the options that are not listed here:
 
             ttl       seconds the lock lasts after its last renewal: how long a crash blocks others
-            wait      seconds to wait. 0 tries once, and None waits forever, even through outages
+            wait      seconds to wait. 0 tries once, and None waits forever, even through outages.
+                      Default: None, or 30 inside a Django or fenced transaction
             owner     the holder's name, which others see along with `note`
             cancel    an event that aborts the wait with Cancelled. It does not release a held lock
             max_hold  seconds after which the lock is lost, so that a hung program frees it
             detached  allows `Held.detach`, which hands the lock to another worker
             fail_on_deadlock  if the wait is part of a deadlock, raise Deadlock instead of warning
+            until_commit  such a transaction keeps the lock until it ends. Pass False to
+                      release it at once, if it guards no rows
         """
         steps = self._calls.acquire(
             key,
@@ -293,6 +303,7 @@ class Client(Recipes):
             max_hold=max_hold,
             detached=detached,
             fail_on_deadlock=fail_on_deadlock,
+            until_commit=until_commit,
         )
         return take_hold(steps, cancel)
 
@@ -452,20 +463,6 @@ class Client(Recipes):
         """
         return Stream(lambda: self._calls.transport_for(key).follow(key, True), cancel)
 
-    def job(self, key: str, **options: Unpack[JobOptions]) -> Block[Turn | None]:
-        """Runs a `with` block as a job. Yields a `Turn`, or None if the caller should skip the
-        work.
-
-            with client.job("report", every=3600) as turn:
-                if turn:
-                    write_report(turn)
-
-        An exception fails the run. See `begin` for the options and errors. Exiting also raises Lost
-        if the lock was lost, and Cancelled if `cancel` was set during the work. A block cannot run
-        twice, so use `run_job` for `retries`.
-        """
-        return Block(self._calls.begin, (key,), options)
-
     def run_job(
         self, key: str, work: Callable[[Turn], object], **options: Unpack[JobOptions]
     ) -> bool:
@@ -496,7 +493,7 @@ class Client(Recipes):
             client.migrate("schema", "v42", alter_tables)
 
         Returns only when the version is done, with True if this call did the work. Has the options
-        and errors of `run_job`, but `wait` defaults to None. Raises NotAcquired if another client
+        and errors of `run_job`, but waits as `acquire` does. Raises NotAcquired if another client
         is still running the job after `wait`.
         """
         return bool(run_work(self._calls, key, work, for_migration(version, options)))

@@ -388,7 +388,7 @@ class EngineTransport:
         """The engine, opened on demand. `close` drops it, which closes its connections."""
         engine: _native.Engine | None = self._engines.get("open")
         if engine is None:
-            demand, history, *times, _, command, keys = self._options
+            demand, history, *times, _, command, keys, _ = self._options
             more: JsonObject = {"credentials_command": command, "metric_keys": keys}
             more.update(credentials=self.credentials is not None, configured=self._is_configured)
             opened = self.module.Engine(self._url, demand, history, *times, **more)
@@ -561,7 +561,7 @@ class EngineFeed:
 
 
 class EngineHandle:
-    _is_watched = False
+    _on_loss: list[Callable[[], object]] | None = None
 
     def __init__(self, transport: EngineTransport, hold: _native.Hold) -> None:
         self._transport, self._hold, self.fence = transport, hold, hold.fence
@@ -574,12 +574,12 @@ class EngineHandle:
         return self._hold.remaining()
 
     def watch(self, on_loss: Callable[[], object]) -> None:
-        if not self._is_watched:
-            self._is_watched = True
-            relay = self._transport.relay
-            self._hold.watch(
-                functools.partial(run_callback if relay is None else relay.put, on_loss)
-            )
+        """Replaces any earlier callback, because a transaction can reuse a lock for a new hold."""
+        if self._on_loss is None:
+            latest = self._on_loss = [on_loss]
+            notify = run_callback if (relay := self._transport.relay) is None else relay.put
+            self._hold.watch(functools.partial(notify, lambda: latest[0]()))
+        self._on_loss[0] = on_loss
 
     def release(self) -> Steps[bool]:
         return self._transport.call(self._hold.release)

@@ -7,18 +7,19 @@ import threading
 import weakref
 from collections.abc import Callable
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
-from .block_stack import caller, open_blocks, record_block
+from .block_stack import any_task, caller, open_blocks, record_block
 from .drivers import eager, need_asyncio, run, run_async
 from .errors import Cancelled, Error, Invalid, Lost
 from .introspection import Statement, statement_of, watched
-from .logs import warn
+from .mistakes.options import unknown_attribute
 from .process import this_process
 from .steps import Result, Steps, call_soon, running_task, started
 from .system import process_id
-from .transactions.for_django import warn_of_open_transaction
+from .transactions.ambient import KeptLock, TransactionWatch, keep_lock, open_transactions
 from .transport import HoldHandle, Transport, release_all
+from .wishes import Fields
 
 Hold = TypeVar("Hold", bound="Held")
 
@@ -48,10 +49,18 @@ class Held:
     _runner: weakref.ref[Any] | None = None
     #: Keeps alive the callback that fires if the `with` statement exits without releasing.
     _statement: object = None
-    _is_unused = False
+    #: The thread id and the task that last took the hold or entered its block.
+    _holder: tuple[int, weakref.ref[Any]] | None = None
+    _is_in_block = False
     _is_detached = False
-    #: False if the release is tied to a transaction's commit.
-    _is_plain = True
+    #: The fields of the request, which say whether others can share the lock. Never mutated.
+    _fields: Fields = {}
+    #: Whether a surrounding transaction keeps the lock after the hold is released.
+    _until_commit = False
+    #: During a fenced transaction's work, the other locks that it keeps.
+    _watch: TransactionWatch | None = None
+    #: The locks that a transaction has kept.
+    _kept: tuple[KeptLock, ...] = ()
     _idempotency_key: str | None = None
     _interruption: Interruption | None = None
     #: The open blocks of a reentrant hold. None for any other hold.
@@ -64,6 +73,9 @@ class Held:
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} {self.key!r}, fence {self._handle.fence}>"
+
+    if not TYPE_CHECKING:  # type checkers would accept any name
+        __getattr__ = unknown_attribute
 
     def __reduce__(self) -> str:
         raise TypeError(
@@ -110,7 +122,6 @@ class Held:
     def fence(self) -> int:
         """The fencing token, which is higher for each later holder. Send it to the protected
         resource."""
-        self._note_use()
         return self._handle.fence
 
     @property
@@ -132,7 +143,6 @@ class Held:
     def remaining(self) -> float:
         """Returns the seconds until the lock is lost unless a renewal succeeds. Returns 0 if it is
         already lost or released, and in a forked child."""
-        self._note_use()
         if self._is_recalled:
             self._may_have_seen_loss = True
             return 0.0
@@ -143,7 +153,6 @@ class Held:
 
         In a forked child it always raises Lost, because the child would not see a loss or release.
         """
-        self._note_use()
         if process_id() != self._process:
             raise Lost(f"the lock on {self.key!r} belongs to the parent process")
         if self._is_recalled:
@@ -159,6 +168,7 @@ class Held:
 
     def release(self) -> bool:
         """Releases the lock, and returns whether it was still held. A released job stays due.
+        Inside a Django or fenced transaction, the lock is kept until the transaction ends.
 
         If the response is lost, the result is based on the lease deadline. It can then be True even
         if an operator broke the lock, or the store lost it, since the last renewal.
@@ -166,7 +176,7 @@ class Held:
         Does nothing in a forked child, because the lock belongs to the parent.
         """
         try:
-            return run(self._release())
+            return run(self._release_or_keep())
         except BaseException:
             self._abandon()
             raise
@@ -174,7 +184,7 @@ class Held:
     @eager
     def release_async(self) -> Steps[bool]:
         """Async version of `release`. It starts when called, not when awaited."""
-        return self._release()
+        return self._release_or_keep()
 
     def detach(self) -> str:
         """Stops renewing the lock, and returns a secret token for handing it to another worker.
@@ -200,31 +210,21 @@ class Held:
             self._keeper.keep(self)
             self._keeper.stop_if_ending()
 
-    def _warn_if_dropped(self) -> None:
-        if not self._is_over():
-            self._is_unused = True
-            self._keeper.keep(UnusedHold(self))
-
-    def _note_use(self) -> None:
-        if self._is_unused:
-            self._is_unused = False
-            self._keeper.holds[self._handle] = self
+    def _note_task(self, task: Any) -> None:
+        self._holder = task and (threading.get_ident(), weakref.ref(task))
 
     def _forget(self) -> None:
-        self._is_released, self._statement, self._is_unused = True, None, False
+        self._is_released, self._statement = True, None
         self._keeper.holds.pop(self._handle, None)
 
     def _end_with(self, statement: Statement | None) -> None:
         if statement is not None and not self._is_released:
             self._statement = statement(self._abandon)
-        self._note_use()
 
     def _end_by(self, steps: Steps[Result]) -> Steps[Result]:
         """Wraps every way to finish a hold, so that an exception cannot leave it half released."""
         try:
             self._forget()
-            if "django.db" in sys.modules and self._is_plain and not self._is_detached:
-                warn_of_open_transaction(self.key)
             return (yield from steps)
         except Error:
             raise
@@ -262,6 +262,8 @@ class Held:
     def _enter(self, runner: Any, options: dict[str, Any] | None) -> None:
         """Records that a block uses the hold, so that a later `close` can wait for the block.
         Raises Lost if the client has already been closed."""
+        self._is_in_block = True
+        self._note_task(any_task())
         record_block(self, runner, options)
         if self._is_recalled:
             interruption, self._runner = self._interruption, None
@@ -278,6 +280,24 @@ class Held:
         if self._is_over():
             return False
         return (yield from self._end_by(self._handle.release())) and not self._is_recalled
+
+    def _release_or_keep(self) -> Steps[bool]:
+        if self._keep_until_commit():
+            return self._handle.remaining() > 0.0
+        return (yield from self._release())
+
+    def _keep_until_commit(self) -> bool:
+        """Hands the locks to the surrounding transactions, and returns whether there are any."""
+        if not self._until_commit or self._is_over() or self._is_recalled:
+            return False
+        if transactions := open_transactions():
+            handles = getattr(self._handle, "_handles", (self._handle,))
+            self._forget()
+            self._kept = tuple(
+                keep_lock(transactions, self._transport, key, handles[at], self._fields)
+                for at, key in enumerate(getattr(self, "fences", (self.key,)))
+            )
+        return bool(transactions)
 
     def _leave(self, error: BaseException | None) -> Steps[None]:
         """Finishes the hold when its block exits."""
@@ -311,7 +331,11 @@ class Held:
             if error is None:
                 raise self._recall_error()
         elif not self._is_over():
-            if not (yield from self._end_by(self._handle.release())) and error is None:
+            if self._keep_until_commit():
+                was_held = self._handle.remaining() > 0.0
+            else:
+                was_held = yield from self._end_by(self._handle.release())
+            if not was_held and error is None:
                 raise Lost(f"the lock on {self.key!r} was lost before its block finished")
 
 
@@ -328,40 +352,6 @@ def current_hold() -> Held:
         raise RuntimeError("`current_hold()` must be called inside a lock's block or decorator")
     held: Held = blocks[-1][1]
     return held
-
-
-class UnusedHold:
-    """Stands in for a hold in the process registry until its first use, to warn if the application
-    drops it unused. The lock stays held, because an application may discard the result of `acquire`
-    and keep working."""
-
-    def __init__(self, held: Held) -> None:
-        self._transport, self._handle, self._keeper = held._transport, held._handle, held._keeper
-        keys, process = getattr(held, "fences", (held.key,)), held._process
-
-        def dropped(_reference: object) -> None:
-            if process_id() == process and not sys.is_finalizing():
-                warn(
-                    "the hold on %s was dropped unused, and stays locked until the client is "
-                    "closed or the program exits. Use a `with` block, or keep the hold and "
-                    "release it.",
-                    ", ".join(map(repr, keys)),
-                )
-
-        self._held: Callable[[], Held | None] = weakref.ref(held, dropped)
-
-    @property
-    def _runner(self) -> weakref.ref[Any] | None:
-        return None if (held := self._held()) is None else held._runner
-
-    def _recall(self) -> None:
-        if (held := self._held()) is not None:
-            held._recall()
-
-    def _release(self) -> Steps[bool]:
-        held, self._held = self._held(), lambda: None  # cancels the warning
-        self._keeper.holds.pop(self._handle, None)
-        return (yield from self._handle.release() if held is None else held._release())
 
 
 class LossEvent(threading.Event):

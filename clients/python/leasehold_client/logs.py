@@ -51,7 +51,6 @@ class LogWriter:
 
 
 LOG_WRITERS: dict[int, LogWriter] = {}
-WARNED: dict[str, object] = {}
 
 
 def log_writer() -> LogWriter:
@@ -63,12 +62,6 @@ def warn(text: str, *values: object) -> None:
         log_writer().add((WARNING, text, values, None))
     else:
         logger().warning(text, *values)
-
-
-def warn_once(text: str, *values: object) -> None:
-    """Logs each message once per process, for calls that may or may not be mistakes."""
-    if WARNED.setdefault(text, token := object()) is token:
-        warn(text, *values)
 
 
 def log_bug(text: str, error: BaseException) -> None:

@@ -7,19 +7,21 @@ import math
 import operator
 import threading
 from types import TracebackType
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any, cast
 
-from .block_stack import caller
+from .block_stack import any_task, caller, reject_blocked_loop
 from .calls import Calls
 from .claims import Claim
 from .drivers import run
-from .errors import closed_during_wait
+from .errors import closed_during_wait, not_acquired
 from .holds import Held
 from .introspection import cancel_of_call, statement_of, watched
+from .mistakes.options import unknown_attribute
 from .steps import CLOCK_CHECK_INTERVAL, PIECE, Cancel, misses_signals, raise_if
 from .system import now, process_id
+from .transactions.ambient import kept_locks, wait_in_seconds
 from .transport import Transport
-from .wishes import Duration, in_seconds
+from .wishes import DEFAULT_WAIT, Duration, in_seconds
 
 
 class MutexClaim(Claim):
@@ -69,7 +71,11 @@ class MutexClaim(Claim):
         try:
             self.is_over = True
             run(self.held._leave(error))
-            self.unlock()
+            if self.held._kept:  # the transaction may take the mutex again before other threads
+                self.statement = None
+                self.held._kept[0].on_release.append(self.unlock)
+            else:
+                self.unlock()
         except BaseException:
             self.abandon()
             raise
@@ -96,6 +102,9 @@ class Mutex:
         # the first one lost its hold, and the first would then release the second one's hold.
         self._locks: dict[int, threading.Lock] = {}
         self._claims: dict[int, MutexClaim] = {}
+
+    if not TYPE_CHECKING:  # type checkers would accept any name
+        __getattr__ = unknown_attribute
 
     @property
     def held(self) -> Held | None:
@@ -155,6 +164,8 @@ class Mutex:
         claim.end(error)
 
     def _new_claim(self) -> MutexClaim:
+        if any(it.key == self.key for it in kept_locks(self._calls.transport())):
+            return MutexClaim(threading.Lock())  # the caller's transaction has kept the local lock
         return MutexClaim(self._locks.setdefault(process_id(), threading.Lock()))
 
     def _present(self) -> MutexClaim | None:
@@ -167,13 +178,18 @@ class Mutex:
     def _take(
         self, claim: MutexClaim, blocking: bool, timeout: float, cancel: Cancel | None
     ) -> bool:
-        begun = now()
-        if not claim.lock(blocking, timeout, self._calls.transport(), cancel):
-            return False
-        wait = None if blocking and timeout < 0 else max(0.0, begun + timeout - now())
-        steps = self._calls.try_acquire(self.key, wait=wait, **self._options)
-        if claim.take(steps, cancel) is None:
+        begun, transport, is_endless = now(), self._calls.transport(), blocking and timeout == -1
+        if blocking and timeout and (task := any_task()) is not None:
+            reject_blocked_loop(transport, [self.key], {}, task)
+        if is_endless:
+            timeout = wait_in_seconds(DEFAULT_WAIT) or -1
+        if claim.lock(blocking, timeout, transport, cancel):
+            wait = None if blocking and timeout < 0 else max(0.0, begun + timeout - now())
+            steps = self._calls.try_acquire(self.key, wait=wait, **self._options)
+            if claim.take(steps, cancel) is not None:
+                self._claims[process_id()] = claim
+                return True
             claim.unlock()
-            return False
-        self._claims[process_id()] = claim
-        return True
+        if is_endless:  # such a caller does not check the result
+            raise not_acquired(self.key, timeout, {})
+        return False

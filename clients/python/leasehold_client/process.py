@@ -23,6 +23,7 @@ EXIT_RELEASE_TIMEOUT = 3.0  # seconds that program exit waits for the next relea
 class RegisteredHold(Protocol):
     _transport: Transport
     _handle: HoldHandle
+    _is_in_block: bool
 
     def _recall(self) -> None: ...
     def _release(self) -> Steps[bool]: ...

@@ -19,6 +19,8 @@ Duration = Union[float, timedelta]
 Fields = dict[str, Any]
 #: The default `ttl`, in seconds.
 DEFAULT_TTL = 30.0
+#: The default `wait`: forever, or 30 seconds inside a transaction.
+DEFAULT_WAIT: Any = ...
 
 
 class TermOptions(TypedDict, total=False):
@@ -37,6 +39,7 @@ class WaitTerms(TermOptions, total=False):
 
 class PoolTerms(TermOptions, total=False):
     detached: bool
+    until_commit: bool
 
 
 class TransactionOptions(WaitTerms, total=False):
@@ -60,6 +63,7 @@ class IdempotencyOptions(TermOptions, total=False):
     keep: Duration | None
     serializer: Serializer | None
     on_replay: Callable[[str], object] | None
+    outside_effect: bool
 
 
 class Skip(NamedTuple):
@@ -88,7 +92,7 @@ class ConfiguredUrl(str):
 
 
 class StoreOptions(NamedTuple):
-    """The client options that are passed to the native engine."""
+    """The client's options. All but `failure_messages` are passed to the native engine."""
 
     demand: str | None = None
     history: bool | None = None
@@ -97,6 +101,7 @@ class StoreOptions(NamedTuple):
     credentials: Callable[[], Any] | None = None
     credentials_command: tuple[str, ...] | None = None
     metric_keys: tuple[str, ...] | None = None
+    failure_messages: bool = False
 
 
 def whole(number: Any) -> Any:
@@ -151,6 +156,11 @@ def strings_of(name: str, given: Iterable[str] | None) -> tuple[str, ...] | None
 def check_call(key: str, wait: float | None = None) -> None:
     if not isinstance(key, str):
         raise TypeError(f"a key must be a string, not {type(key).__name__}")
+    if wait is True or wait == -1:  # other libraries use these to wait forever
+        raise ValueError(
+            f"`wait` must be a number of seconds, not {wait}. Use `wait=None` to wait forever, or "
+            "`wait=0` to try once."
+        )
     if wait is not None and math.isnan(wait):  # the wait would never end
         raise ValueError("`wait` must be a number of seconds or None, not NaN")
 

@@ -1,22 +1,20 @@
-"""Runs functions under a lock or as jobs, and detects lazy results, such as generators, whose work
-would only run after the release."""
+"""Runs functions under a lock or as jobs, and makes sure that their work is finished before the
+release. It waits for a returned future, and rejects a lazy result such as a generator."""
 
 from __future__ import annotations
 
 import contextlib
 import functools
-import itertools
-from collections import deque
+import sys
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
-from types import CoroutineType, MemberDescriptorType, SimpleNamespace
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
 
 from .blocks import Block, reject_cancel
 from .calls import Calls
 from .errors import JobFailed, JobMissed
 from .jobs.turns import Turn
-from .logs import warn_once
-from .mistakes.keys import warn_of_template
+from .mistakes.keys import reject_template
+from .wishes import DEFAULT_WAIT
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec
@@ -37,47 +35,10 @@ if TYPE_CHECKING:
 
 #: Types that do their work when consumed, not when created.
 LAZY = (Generator, AsyncGenerator, map, filter, contextlib._GeneratorContextManagerBase)
-CONTAINERS: tuple[type, ...] = (dict, list, tuple, set, frozenset, deque, type({}.values()))
-MAX_PARTS = 1000
 NO_KEY = (
     "a decorator was used without a key, so the function never runs. Pass a key, as in "
     '@client.locked("key").'
 )
-
-
-def unfinished_parts(result: object) -> list[object]:
-    """Finds items in nested containers whose work may not have run yet. It goes by their classes,
-    because any attribute access could evaluate a lazy proxy."""
-    parts: list[Any] = [result]
-    try:
-        for part in parts:
-            if issubclass(type(part), CONTAINERS):
-                items = dict.values(part) if isinstance(part, dict) else part
-                parts += itertools.islice(items, MAX_PARTS - len(parts))
-            elif type(part) is SimpleNamespace or hasattr(type(part), "__dataclass_fields__"):
-                parts += itertools.islice(stored_fields(part), MAX_PARTS - len(parts))
-        return [it for it in parts if type(it) not in (str, int, dict, list) and is_unfinished(it)]
-    except Exception:  # an application's `__iter__` or `done` must not fail finished work
-        return []
-
-
-def stored_fields(part: Any) -> Generator[object, None, None]:
-    """Yields field values without reading properties or ORM attributes, which might run a query."""
-    stored = getattr(part, "__dict__", {})
-    for name in getattr(type(part), "__dataclass_fields__", stored):
-        is_slot = type(vars(type(part)).get(name)) is MemberDescriptorType
-        yield getattr(part, name, None) if is_slot else stored.get(name)
-
-
-def is_unfinished(part: Any) -> bool:
-    if (kind := type(part)) is CoroutineType:
-        import inspect
-
-        return inspect.getcoroutinestate(part) == inspect.CORO_CREATED
-    if hasattr(kind, "add_done_callback") and hasattr(kind, "done"):
-        return not part.done()
-    is_statement = getattr(kind, "is_dml", None) is True or kind.__name__ == "TextClause"
-    return is_statement or issubclass(kind, LAZY)  # a SQLAlchemy statement that may write
 
 
 def lazy_result_error(key: str, done: object, was_awaited: bool) -> TypeError | None:
@@ -87,10 +48,6 @@ def lazy_result_error(key: str, done: object, was_awaited: bool) -> TypeError | 
     elif isinstance(done, LAZY):
         advice = "Take the lock in a `with` block inside the generator, or return a list."
     else:
-        # An error would make the caller repeat work that may already have had its effect.
-        if parts := unfinished_parts(done):
-            message = "the result for %r contains a %s, which may run after the lock is released. "
-            warn_once(message + "Finish it inside the work.", key, type(parts[0]).__name__)
         return None
     return TypeError(
         f"the work for {key!r} returned a {type(done).__name__}, which would run after the lock is "
@@ -98,10 +55,35 @@ def lazy_result_error(key: str, done: object, was_awaited: bool) -> TypeError | 
     )
 
 
-def require_finished(key: str, done: Any, was_awaited: bool = False) -> Any:
+def require_started(key: str, done: Any, was_awaited: bool = False) -> Any:
     """Returns the work's result, or raises TypeError if it would run after the release."""
     if (lazy_error := lazy_result_error(key, done, was_awaited)) is not None:
         raise lazy_error
+    return done
+
+
+def is_future(done: object, module: str) -> bool:
+    """Goes by the class, because any attribute access could evaluate a lazy proxy."""
+    return issubclass(type(done), getattr(sys.modules.get(module), "Future", ()))
+
+
+def require_finished(key: str, done: Any, raises: bool = True) -> Any:
+    """Like `require_started`, but also waits for a future. With `raises`, its exception propagates,
+    so that the work is not recorded as done."""
+    if is_future(require_started(key, done), "concurrent.futures"):
+        with contextlib.suppress(*([] if raises else [Exception])):
+            done.result()
+    return done
+
+
+async def require_finished_async(key: str, done: Any, raises: bool = True) -> Any:
+    """Async version of `require_finished`."""
+    require_started(key, done, True)
+    if is_future(done, "asyncio") or is_future(done, "concurrent.futures"):
+        import asyncio
+
+        with contextlib.suppress(*([] if raises else [Exception])):
+            await asyncio.wrap_future(done)
     return done
 
 
@@ -120,7 +102,7 @@ def run_work(calls: Calls, key: str, work: Callable[[Turn], object], options: An
                 if (lazy_error := lazy_result_error(key, done, False)) is not None:
                     turn.release()  # nothing has run yet
                     raise lazy_error
-                return [done]
+                return [require_finished(key, done)]
         except Exception as error:
             failure, left = after_failure(error, turn, failure, left)
 
@@ -142,14 +124,14 @@ async def run_work_async(
                 if (lazy_error := lazy_result_error(key, done, True)) is not None:
                     await turn.release_async()
                     raise lazy_error
-                return [done]
+                return [await require_finished_async(key, done)]
         except Exception as error:
             failure, left = after_failure(error, turn, failure, left)
 
 
 def for_migration(version: str, options: Any) -> dict[str, Any]:
     """Builds the `begin` options for `migrate`."""
-    return {"wait": None, **options, "version": version, "migration": True}
+    return {"wait": DEFAULT_WAIT, **options, "version": version, "migration": True}
 
 
 def after_failure(
@@ -167,18 +149,20 @@ def decorator(
     key: str | Callable[..., str],
     call: Callable[[str, functools.partial[Any]], Any],
     call_async: Callable[[str, functools.partial[Any]], Awaitable[Any]],
+    check: Callable[[Any], None] | None = None,
 ) -> Callable[[Any], Any]:
-    """Builds a decorator that routes each call, with its key, through `call` or `call_async`."""
+    """Builds a decorator that routes each call, with its key, through `call` or `call_async`.
+    `check` can reject the decorated function."""
 
     def decorate(function: Any = ...) -> Any:
         import inspect
 
-        if function is ...:
+        if function is ... or (callable(key) and not callable(function)):
             raise TypeError(NO_KEY)
-        if callable(key) and not callable(function):
-            warn_once(NO_KEY)
-        elif isinstance(key, str):
-            warn_of_template(key, function)
+        if isinstance(key, str):
+            reject_template(key, function)
+        if check is not None:
+            check(function)
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise TypeError(
                 "cannot decorate a generator, because it runs after the call returns. Use a "

@@ -25,8 +25,8 @@ class ArrivalsTest(SiteTest):
     def is_kept(self, key: str) -> bool:
         """A wrong release goes on in the background, so the rival gives it some time."""
         gc.collect()
-        with self.second.try_lock(key, wait=0.2) as held:
-            return held is None
+        held = self.second.try_acquire(key, wait=0.2)
+        return held is None or not held.release()
 
     def until_waiter(self, key: str) -> None:
         until(lambda: self.second.inspect(key)["waiters"])
@@ -143,24 +143,18 @@ class ArrivalsTest(SiteTest):
                 self.assertIsNone(held._statement)
         self.assertFalse(self.second.is_locked("unknown"))
 
-    def test_only_a_hold_that_is_dropped_unused_is_logged(self) -> None:
+    def test_a_dropped_hold_stays_until_close(self) -> None:
         async def leak() -> None:
             task = asyncio.create_task(self.first.acquire_all_async(["log/a", "log/b"]))
             gathering = asyncio.gather(task, asyncio.sleep(PATIENCE))
             await asyncio.wait([task])
             await cancel(gathering)
 
-        with self.assertLogs("leasehold") as logs:
-            self.first.acquire("log/checked").check()
-            self.first.acquire("log/released").release()
-            self.assertGreater(self.first.acquire("log/fenced").fence, 0)
-            unused = self.first.acquire("log/kept")
-            asyncio.run(leak())
-            self.assertTrue(self.is_kept("log/b"))
-            self.first.close()
-            self.assertRaises(Lost, unused.check)
-        (line,) = [it for it in logs.output if "'log/" in it]
-        self.assertIn("'log/a', 'log/b' was dropped unused", line)
+        unused = self.first.acquire("log/kept")
+        asyncio.run(leak())
+        self.assertTrue(self.is_kept("log/b"))
+        self.first.close()
+        self.assertRaises(Lost, unused.check)
         self.assertFalse(self.second.is_locked("log/b"))
 
     def test_a_cancelled_thread_releases_a_grant_in_its_call(self) -> None:

@@ -60,7 +60,7 @@ class CancellationsTest(SiteTest):
     def test_work_that_was_asked_to_end_has_not_failed(self):
         cancel = threading.Event()
         with self.assertRaises(ZeroDivisionError):
-            with self.first.job("stopped", version="1", cancel=cancel):
+            with self.first.begin("stopped", version="1", cancel=cancel):
                 cancel.set()
                 1 / 0
         self.assertTrue(self.second.run_job("stopped", id, version="1"))
@@ -111,19 +111,18 @@ class AsyncioTest(SiteTest):
                 self.break_lock("k")
                 await asyncio.sleep(PATIENCE)
 
-        for block in (self.first.lock("k", ttl=3.0), self.first.job("k", version="1", ttl=3.0)):
+        for make in (self.first.lock, lambda key, ttl: self.first.begin(key, version="1", ttl=ttl)):
             with self.assertRaises(Lost):
-                asyncio.run(work(block))
+                asyncio.run(work(make("k", ttl=3.0)))
 
     def test_the_end_of_a_block_is_that_of_its_work(self):
         async def work():
             with self.assertRaises(ZeroDivisionError):
                 async with self.first.lock("k"):
                     1 / 0
-            async with self.first.job("job", version="1") as turn:
+            async with await self.first.begin_async("job", version="1") as turn:
                 self.assertIsNotNone(turn)
-            async with self.second.job("job", version="1") as turn:
-                self.assertIsNone(turn)
+            self.assertIsNone(await self.second.begin_async("job", version="1"))
             with self.assertRaises(NotAcquired):
                 async with self.first.lead("boss", "one"), self.second.lead("boss", wait=0):
                     self.fail("there are two")

@@ -132,8 +132,8 @@ class DurationsTest(CallsTest):
     def test_a_string_is_a_type_error_that_names_the_option(self) -> None:
         for name, option in (
             *(("lock", "ttl"), ("lock", "wait"), ("lock", "max_hold"), ("lock_all", "max_hold")),
-            *(("job", "every"), ("job", "at_least"), ("take", "wait"), ("idempotent", "keep")),
-            *(("freeze", "duration"), ("transaction", "ttl")),
+            *(("run_job", "every"), ("run_job", "at_least"), ("take", "wait")),
+            *(("idempotent", "keep"), ("freeze", "duration"), ("transaction", "ttl")),
         ):
             with self.subTest(name, option=option):
                 with self.assertRaisesRegex(TypeError, f"`{option}` must be .*timedelta"):
@@ -144,7 +144,7 @@ class DurationsTest(CallsTest):
             self.call("lock", ttl=ttl)
             self.call("transaction", ttl=ttl)
         self.call("lock", wait=Fraction(1, 2), max_hold=Fraction(600))
-        self.call("job", every=Decimal(60))
+        self.call("run_job", every=Decimal(60))
 
     def test_the_type_hints_can_be_evaluated(self) -> None:
         if sys.version_info >= (3, 10):  # older versions cannot evaluate `X | None`

@@ -161,8 +161,8 @@ class StopsTest(SiteTest):
                     held_to_the_end.append(self.is_held("closed"))
 
         async def main():
-            for block in (self.first.lock("closed"), self.first.job("closed", version="1")):
-                task = asyncio.ensure_future(work(block, begun := asyncio.Event()))
+            for make in (self.first.lock, lambda key: self.first.begin(key, version="1")):
+                task = asyncio.ensure_future(work(make("closed"), begun := asyncio.Event()))
                 await begun.wait()
                 await self.first.close_async()
                 self.assertFalse(self.is_held("closed"))
@@ -204,10 +204,33 @@ class StopsTest(SiteTest):
         with self.assertRaises(Lost), held:
             self.fail("the block runs")
 
-    def test_close_inside_a_job_is_no_success(self):
-        with self.assertRaises(Lost), self.first.job("inside", version="1"):
+    def test_close_inside_a_job_keeps_its_lock(self):
+        with self.assertRaises(Lost), self.first.begin("inside", version="1") as turn:
             self.first.close()
+            self.assertFalse(self.second.run_job("inside", self.fail, version="1"))
+            turn.check()
         self.assertTrue(self.second.run_job("inside", lambda _: None, version="1"))
+
+    def test_close_leaves_a_running_block_its_lock(self):
+        def work(block):
+            with block:
+                inside.wait(PATIENCE)
+                may_exit.wait(PATIENCE)
+
+        inside, may_exit = threading.Barrier(4), threading.Event()
+        blocks = self.first.lock("a"), self.first.lock_all(["b", "c"]), self.first.mutex("d")
+        threads = [in_thread(work, it) for it in blocks]
+        self.first.acquire("no block")
+        inside.wait(PATIENCE)
+        with self.assertLogs("leasehold") as log:
+            self.first.close()
+        self.assertIn("'a', 'b', 'd' is still running", log.output[0])
+        self.assertEqual([self.is_held(it) for it in (*"abcd", "no block")], [True] * 4 + [False])
+        later = self.first.acquire("after close")
+        may_exit.set()
+        self.assertEqual([type(it.exception(PATIENCE)) for it in threads], [Lost] * 3)
+        self.assertFalse(any(map(self.is_held, "abcd")))
+        self.assertTrue(later.release())
 
     def test_lazy_work_is_refused_and_is_no_run_of_its_job(self):
         def rows(*_):

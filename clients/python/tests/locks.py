@@ -58,7 +58,7 @@ class LocksTest(SiteTest):
             held.check()
 
     def test_what_a_block_ended_itself_is_not_ended_again(self):
-        with self.first.job("doc", version="9") as turn:
+        with self.first.begin("doc", version="9") as turn:
             turn.fail(3)
         with self.assertRaises(JobFailed) as caught:
             self.second.begin("doc", version="9")

@@ -11,7 +11,7 @@ import sqlite3
 from typing import Any
 from unittest import mock
 
-from leasehold_client import Block, Client, Nested, create_transaction_tables, logs
+from leasehold_client import Block, Client, Nested, NotAcquired, create_transaction_tables
 
 from tests.durations import CallsTest, options_of, public_calls
 from tests.site import PATIENCE, SiteTest
@@ -28,7 +28,7 @@ class UnknownOptionsTest(CallsTest):
             kinds = {it.kind.name for it in inspect.signature(call).parameters.values()}
             # These get Python's own message, which names the call.
             is_plain = name.endswith("_async") and "VAR_KEYWORD" not in kinds
-            if kinds & {"KEYWORD_ONLY", "VAR_KEYWORD"} and not is_plain:
+            if kinds & {"KEYWORD_ONLY", "VAR_KEYWORD"} and not is_plain and name != "from_url":
                 with self.subTest(name):
                     start = rf"^{name}\(\) got an unexpected keyword argument 'colour'\. "
                     self.assertRegex(self.message(name, colour=1), start + r"Supported options: \w")
@@ -65,8 +65,27 @@ class UnknownOptionsTest(CallsTest):
 
     def test_a_wrong_address_or_timeout_shows_the_right_form(self) -> None:
         self.assertRaisesRegex(TypeError, "redis://localhost", Client, mock.Mock(name="Redis"))
-        self.assertRaisesRegex(ValueError, "redis://localhost", Client, "localhost:6379")
+        for address in ("localhost:6379", "127.0.0.1:6379", "[::1]:6379"):
+            with self.assertRaises(ValueError) as caught:
+                Client(address)
+            self.assertIn(f'Client("redis://{address}")', str(caught.exception))
         self.assertRaisesRegex(TypeError, "-1", self.first.mutex("k").acquire, timeout=None)
+
+    def test_a_wait_that_means_forever_shows_the_right_form(self) -> None:
+        for name in ("lock", "acquire_all_async", "take", "migrate", "run_idempotent"):
+            for wait in (True, -1):
+                self.assertRaisesRegex(ValueError, "`wait=None`", self.call, name, wait=wait)
+        with self.second.lock("busy"):
+            for wait in (False, -0.25):  # such as the time until a deadline that has passed
+                self.assertRaises(NotAcquired, self.first.acquire, "busy", wait=wait)
+
+    def test_a_method_of_another_library_works_or_gets_advice(self) -> None:
+        with Client.from_url(self.addresses[0], response_timeout=PATIENCE) as client:
+            with client.lock("k") as held:
+                for lock in (held, client.mutex("k")):
+                    self.assertRaisesRegex(AttributeError, "renewed auto", getattr, lock, "extend")
+        self.assertRaisesRegex(AttributeError, "wait=0", getattr, client, "try_lock")
+        self.assertRaisesRegex(AttributeError, "run_job", getattr, client, "job")
 
     def test_the_error_names_the_call_inside_the_work(self) -> None:
         with self.assertRaisesRegex(TypeError, r"^try_acquire\(\)"):
@@ -121,6 +140,16 @@ class BlocksTest(SiteTest):
         self.assertRaisesRegex(TypeError, "@locked", self.first.lock(id))
         self.assertRaisesRegex(TypeError, "`with`", self.first.transaction("k", None), id)
 
+    def test_no_block_is_a_truth_value(self) -> None:
+        client = self.first
+        blocks = [client.lock("k", wait=0), client.lock("k", reentrant=True), client.lead("k")]
+        blocks += [client.lock_all(["k"]), client.lock_any(["k"]), client.transaction("k", None)]
+        for block in blocks:
+            self.assertRaisesRegex(TypeError, "try_acquire", bool, block)
+        self.assertTrue(client.mutex("k"))
+        with client.try_acquire("k") as held:
+            self.assertTrue(held)
+
     def test_a_block_is_still_not_callable_or_awaitable(self) -> None:
         block = self.first.lock("k")
         self.assertFalse(callable(block) or inspect.isawaitable(block) or hasattr(block, "acquire"))
@@ -142,96 +171,50 @@ class NestedTest(SiteTest):
                     self.assertNotIn("reentrant", advice())
                     self.assertIn("pass its hold", advice())
         with self.first.lock("k"):
-            self.assertIn("`lock`, `try_lock` or `locked`, you can", advice())
-
-
-class WarningTest(SiteTest):
-    """Collects the warnings that are logged once per process."""
-
-    def setUp(self) -> None:
-        super().setUp()
-        self.warnings: list[str] = []
-
-        def warn(text: str, *values: object) -> None:
-            self.warnings.append(text % values)
-
-        unwarned = mock.patch.dict(logs.WARNED, clear=True)
-        for patch in (unwarned, mock.patch.object(logs, "warn", warn)):
-            patch.start()
-            self.addCleanup(patch.stop)
-
-
-class SelfWaitTest(WarningTest):
-    async def inner(self, **options: Any) -> None:
-        async with self.first.try_lock(self.id(), reentrant=True, **options):
-            pass
-
-    def test_a_reentrant_lock_warns_once_in_a_child_task(self) -> None:
-        async def main(start: Any) -> None:
-            async with self.first.lock(self.id(), reentrant=True):
-                for _ in range(2):
-                    await start(self.inner(wait=0.05))
-
-        async def in_task(work: Any) -> None:  # what `wait_for` does before Python 3.12
-            await asyncio.wait_for(asyncio.ensure_future(work), PATIENCE)
-
-        for start in (asyncio.gather, in_task):
-            logs.WARNED.clear()
-            self.warnings.clear()
-            asyncio.run(main(start))
-            self.assertEqual(len(self.warnings), 1, self.warnings)
-            self.assertRegex(self.warnings[0], "reentrant lock.*deadlock.*`gather`")
-
-    def test_a_task_that_need_not_wait_gets_no_warning(self) -> None:
-        async def main() -> None:
-            for both in ({"shared": True}, {"slots": 2}):
-                async with self.first.lock(self.id(), reentrant=True, **both):
-                    await asyncio.gather(self.inner(wait=PATIENCE, **both))
-            async with self.first.lock(self.id(), reentrant=True):
-                await asyncio.gather(self.inner())
-                await self.inner(wait=PATIENCE)
-                later = asyncio.create_task(late(released := asyncio.Event()))
-            released.set()
-            await asyncio.gather(later, self.inner(wait=PATIENCE), self.inner(wait=PATIENCE))
-
-        async def late(released: asyncio.Event) -> None:
-            await released.wait()
-            await self.inner(wait=PATIENCE)
-
-        asyncio.run(main())
-        self.assertEqual(self.warnings, [])
+            self.assertIn("`lock` or `locked`, you can", advice())
 
 
 def charge(order_id: int, event: object = None, *, user: str = "") -> str:
     return f"receipt {order_id}"
 
 
-class DecoratorsTest(WarningTest):
-    def test_a_template_key_warns_once_and_stays_fixed(self) -> None:
-        for _ in range(2):
-            charges = self.first.idempotent("charges/{order_id}")(charge)
-            self.assertEqual([charges(1), charges(2)], ["receipt 1"] * 2)
-        self.assertEqual(len(self.warnings), 1)
-        self.assertIn('lambda order_id: f"charges/{order_id}"', self.warnings[0])
+class DecoratorsTest(SiteTest):
+    def test_a_template_key_shows_a_function_that_works(self) -> None:
+        for template in ("{order_id}", "${order_id}", "%(order_id)s", "<int:order_id>"):
+            with self.assertRaises(TypeError) as caught:
+                self.first.idempotent(f"{{shop}}/{template}")(charge)
+            key = eval(str(caught.exception).partition("arguments: ")[2])
+            self.assertEqual(key(1, user="ann"), "{shop}/1")
+        charges = self.first.idempotent(key)(charge)
+        self.assertEqual([charges(1), charges(2)], ["receipt 1", "receipt 2"])
 
-    def test_each_decorator_and_template_style_warns(self) -> None:
-        keys = "{user} {event.id} {event['id']} {user!r} ${user} {} {0} %s %(user)s <int:user> {id}"
-        for decorator in (self.first.idempotent, self.first.locked, self.first.once):
-            for key in keys.split():
-                logs.WARNED.clear()
-                decorator(f"charges/{key}")(charge)
-                self.assertIn(key, self.warnings.pop())
+    def test_each_decorator_rejects_a_template(self) -> None:
+        def with_keys(key: str) -> Any:
+            return self.first.idempotent(str, connection=object(), keys=["a", key])
 
-    def test_an_intended_fixed_key_gets_no_warning(self) -> None:
-        for key in ("report", "{user1}:x", "app:{locks}:x", "{42}", '{"user": 1}', "a%20b", "user"):
-            self.first.locked(key)(charge)
-        self.first.locked(lambda *_: "{user}:x")(charge)
-        self.first.locked("{tenant_id}:{}")(lambda: None)
-        self.first.locked("{a}")(dict)  # it has no signature
-        self.first.locked("{a}")(mock.Mock())
-        self.assertEqual(self.warnings, [])
+        for decorator in (self.first.idempotent, self.first.locked, self.first.once, with_keys):
+            for key in ("{user}", "{event.id}", "{event['id']}", "{user!r}", "{order_id:05}"):
+                self.assertRaisesRegex(TypeError, "not a template", decorator(f"a/{key}"), charge)
+
+    def test_other_braces_are_literal(self) -> None:
+        for key in ("{user1}:x", "app:{locks}:x", "{42}", '{"user": 1}', "a%20b", "user", "{id}"):
+            is_locked = self.first.locked(key)(lambda user: self.second.is_locked(user))
+            self.assertTrue(is_locked(key))
+        self.assertEqual(self.first.locked("{a}")(dict)(a=1), {"a": 1})  # it has no signature
+
+    def test_a_fixed_id_needs_a_function_without_parameters(self) -> None:
+        for function in (charge, lambda *orders: 1, lambda self, order=None: 1):
+            self.assertRaisesRegex(TypeError, "fixed.*lambda", self.first.idempotent("a"), function)
+
+        class Setup:
+            @self.first.idempotent("setup")
+            def run(self) -> int:
+                return id(self)
+
+        setups = Setup(), Setup()
+        self.assertEqual([it.run() for it in setups], [id(setups[0])] * 2)
 
     def test_a_decorator_without_a_key_says_so(self) -> None:
-        self.assertRaisesRegex(TypeError, r'@client.locked\("key"\)', self.first.locked(charge))
-        self.first.locked(charge)(42)
-        self.assertIn('@client.locked("key")', self.warnings.pop())
+        for arguments in ((), (42,)):
+            with self.assertRaisesRegex(TypeError, r'@client.locked\("key"\)'):
+                self.first.locked(charge)(*arguments)

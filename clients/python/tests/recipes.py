@@ -37,7 +37,7 @@ class IdempotencyTest(SiteTest):
 
         digest, fence = handle({"id": "json", "a": ["é", 1]})
         self.assertEqual(digest, hashlib.sha256('{"a":["é",1],"id":"json"}'.encode()).hexdigest())
-        self.assertEqual(handle({"a": ["é", 1], "id": "json"}), [digest, fence])
+        self.assertEqual(handle({"a": ["é", 1], "id": "json"}), (digest, fence))
         self.assertRaises(PayloadMismatch, handle, {"id": "json"})
         self.assertRaises(RuntimeError, current_hold)
 

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from unittest import mock
 
-from leasehold_client import Cancelled, Held, Lost, Nested, current_hold
+from leasehold_client import Cancelled, Held, Lost, Nested, NotAcquired, current_hold
 
 from tests.site import NATIVE, PATIENCE, SiteTest, in_thread, program, until
 
@@ -19,8 +19,11 @@ PROLOGUE = """
 import contextvars, os, sys, leasehold_client
 key, client = sys.argv[1], leasehold_client.Client(*sys.argv[2:], response_timeout=60)
 def enters():
-    with client.try_lock(key, reentrant=True) as held:
-        return held is not None
+    try:
+        with client.lock(key, reentrant=True, wait=0):
+            return True
+    except leasehold_client.NotAcquired:
+        return False
 """
 FORK = """
 import warnings; warnings.simplefilter("ignore")
@@ -49,8 +52,9 @@ class ReentrantTest(SiteTest):
         return self.first.lock(self.key, reentrant=True, **options)
 
     def enters(self) -> bool:
-        with self.first.try_lock(self.key, reentrant=True) as held:
-            return held is not None
+        with contextlib.suppress(NotAcquired), self.lock(wait=0):
+            return True
+        return False
 
     def assert_free(self) -> None:
         self.assertTrue(self.second.acquire(self.key, wait=PATIENCE).release())
@@ -116,8 +120,9 @@ class ReentrantTest(SiteTest):
                     self.assertRaises(Nested, self.lock(wait=0, **options).__enter__)
 
     def test_another_client_does_not_share_the_hold(self) -> None:
-        with self.lock(), self.second.try_lock(self.key, reentrant=True) as held:
-            self.assertIsNone(held)
+        with self.lock():
+            block = self.second.lock(self.key, reentrant=True, wait=0)
+            self.assertRaises(NotAcquired, block.__enter__)
 
     def test_a_thread_does_not_inherit_the_hold(self) -> None:
         with self.lock():

@@ -18,13 +18,13 @@ from collections import Counter, OrderedDict, defaultdict, namedtuple
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from fractions import Fraction
+from http import HTTPStatus
 from types import SimpleNamespace
 from typing import Any, NamedTuple
 from unittest import mock
 from uuid import uuid4
 
 from leasehold_client import Cancelled, Client, InProgress, Invalid, Nested, NoResult
-from leasehold_client.logs import WARNED
 from leasehold_client.recipes.results import ResultCodec
 
 from tests.site import NATIVE, PATIENCE, Gateway, SiteTest, in_thread, patient, until
@@ -49,6 +49,15 @@ class Currency(str, enum.Enum):
 class Money(NamedTuple):
     amount: Decimal
     currency: Currency
+
+
+class FormData(dict):
+    """Shows one value for each name, as the forms of Flask and Django do."""
+
+    getlist = dict.__getitem__
+
+    def items(self) -> Any:
+        return [(name, values[0]) for name, values in super().items()]
 
 
 def lossy_models() -> list[Any]:
@@ -89,6 +98,8 @@ class ResultsTest(SiteTest):
         values = [*keys, {it: [it] for it in [*keys, 1, None, (1, "a")]}, {2**70}, Local(())]
         values += [[uuid4() for _ in range(200)], *(models() if NATIVE else [])]
         values += [Local([Money(Decimal(1), Currency.EUR), Counter("aab"), OrderedDict(a=1)])]
+        values += [({"error": "declined"}, 402), {1: "a", None: 2}, Money(1, Currency.EUR)]
+        values += [Currency.EUR, HTTPStatus.OK, Counter("aab"), [{"a": (1.0, True)}]]
         for at, value in enumerate(values):
             told = mock.Mock()
             for count, work in enumerate((lambda _, value=value: value, self.fail)):
@@ -97,7 +108,7 @@ class ResultsTest(SiteTest):
 
     def test_stored_texts_suit_other_releases_and_languages(self) -> None:
         codec = ResultCodec("k", None, None)
-        self.assertEqual(codec.encode({1: ("é", 2.0)}), '{"1":["é",2.0]}')
+        self.assertEqual(codec.encode({"1": ["é", 2.0]}), '{"1":["é",2.0]}')
         head, plain = codec.encode(Receipt(Decimal(1))).split("\n")
         self.assertRegex(head, "^leasehold-result/1 python ")
         self.assertEqual(json.loads(plain), {"cents": "100"})
@@ -115,10 +126,24 @@ class ResultsTest(SiteTest):
         values = [type("Own", (it,), {})() for it in (dict, list, tuple, set, str, int, float)]
         for value in [*values, defaultdict(int), *(lossy_models() if NATIVE else [])]:
             self.assertIsInstance(codec.encode([Decimal(1), value]), NoResult)
-        self.assertEqual(codec.encode(Money(1, Currency.EUR)), '[1,"EUR"]')
+        self.assertIsInstance(codec.encode(FormData(tag=["a", "b"])), NoResult)
         stored = codec.encode(Money(Decimal(1), Currency.EUR))
         with mock.patch(f"{__name__}.Money", namedtuple("Money", "currency amount")):
             self.assertRaisesRegex(NoResult, "changed", codec.replay, stored)
+
+    def test_the_subclasses_of_an_sdk_keep_their_data(self) -> None:
+        own = {it: type("Own", (it,), {}) for it in (dict, list, tuple, str, int, float)}
+        codec, items = ResultCodec("k", None, None), [own[str]("a"), own[int](1), own[float](2)]
+        response = own[dict](data=own[list](items), pair=own[tuple]([True, None]))
+        nested = defaultdict(int, {1: Money(response, Currency.EUR)})
+        for value in (response, (response, 402), nested):
+            self.assertEqual(codec.replay(codec.encode(value)), value)
+
+    def test_work_is_done_if_its_serializer_exits(self) -> None:
+        serializer = SimpleNamespace(dumps=sys.exit, loads=str)
+        run = self.first.run_idempotent
+        self.assertRaises(SystemExit, run, "exits", lambda _: 1, serializer=serializer)
+        self.assertRaises(NoResult, run, "exits", self.fail)
 
     def test_other_types_need_a_serializer(self) -> None:
         run, third = self.first.run_idempotent, Fraction(1, 3)
@@ -148,7 +173,6 @@ class ResultsTest(SiteTest):
             self.assertNotIsInstance(caught.exception, NoResult)
         self.assertEqual(run("outer", lambda _: 1), 1)
 
-    @mock.patch.dict("leasehold_client.logs.WARNED", clear=True)
     def test_a_follow_up_coroutine_does_not_repeat_the_work(self) -> None:
         self.addCleanup((coroutine := asyncio.sleep(0)).close)
         cyclic: list[Any] = [{"sends": (coroutine,)}]
@@ -158,11 +182,9 @@ class ResultsTest(SiteTest):
         objects = plain([coroutine]), slotted(coroutine), SimpleNamespace(sends=coroutine)
         run = self.first.run_idempotent
         for at, lazy in enumerate((cyclic, {"a": coroutine}.values(), *objects)):
-            WARNED.clear()
-            with self.assertLogs("leasehold") as log, self.assertRaises(NoResult) as caught:
+            with self.assertRaises(NoResult) as caught:
                 run(f"lazy/{at}", lambda _, lazy=lazy: lazy)
             self.assertIs(caught.exception.value, lazy)
-            self.assertIn("contains a coroutine", log.output[0])
             self.assertRaises(NoResult, run, f"lazy/{at}", self.fail)
         self.assertIs(self.first.locked("lazy/lock")(lambda: cyclic)(), cyclic)
         awaited = self.first.run_idempotent_async("lazy/async", lambda _: asyncio.sleep(0, cyclic))
@@ -188,17 +210,18 @@ class ResultsTest(SiteTest):
                 with self.assertRaisesRegex(TypeError, "cannot be hashed"):
                     self.first.run_idempotent("hidden", self.fail, payload=payload)
 
-    def test_a_payload_with_hidden_items_keeps_its_old_hash(self) -> None:
+    def test_a_payload_with_hidden_items_is_rejected(self) -> None:
         class Combined(dict):  # as `request.values` of Flask
             def __len__(self) -> int:
                 return 1
 
         run = self.first.run_idempotent
-        with self.assertLogs("leasehold") as log:
-            self.assertEqual(run("wrapped", lambda _: 1, payload={"a": [Combined()]}), 1)
-            self.assertEqual(run("combined", lambda _: 2, payload=Combined()), 2)
-        self.assertEqual(sum("without its items" in it for it in log.output), 1)
-        self.assertEqual(run("combined", self.fail, payload="{}"), 2)
+        for hidden in (Combined(), FormData(amount=["100", "900"])):
+            for payload in (hidden, {"a": [hidden]}):
+                with self.assertRaisesRegex(TypeError, "omits items"):
+                    run("hidden", self.fail, payload=payload)
+        self.assertEqual(run("form", lambda _: 2, payload=[FormData(amount=["100"]), {}]), 2)
+        self.assertEqual(run("form", self.fail, payload='[{"amount":"100"},{}]'), 2)
 
     def test_a_nested_call_for_the_same_id_fails_at_once(self) -> None:
         run, run_async = self.first.run_idempotent, self.first.run_idempotent_async
@@ -222,16 +245,13 @@ class ResultsTest(SiteTest):
         async def work(_held: object) -> int:
             left.append(asyncio.create_task(run_async("left", self.fail)))
             left.append(asyncio.create_task(asyncio.to_thread(run, "left", self.fail)))
-            while not log.output and not left[0].done():
-                await asyncio.sleep(0.01)
+            await asyncio.sleep(0.2)
             return 7
 
         async def main() -> list[int]:
             return [await run_async("left", work), *await asyncio.gather(*left)]
 
-        with self.assertLogs("leasehold") as log:
-            self.assertEqual(asyncio.run(main()), [7, 7, 7])
-        self.assertEqual(sum("nested" in it for it in log.output), 1)
+        self.assertEqual(asyncio.run(main()), [7, 7, 7])
 
     def test_only_work_that_returns_after_term_is_done(self) -> None:
         page = (pathlib.Path(__file__).parent.parent / "REFERENCE.md").read_text()

@@ -27,7 +27,7 @@ class RunsTest(SiteTest):
         self.assertEqual([begun.count(key) for key in ("fails", "ends well")], [3, 3])
 
     def test_a_program_that_is_interrupted_gives_its_work_back(self):
-        with self.assertRaises(KeyboardInterrupt), self.first.job("k", version="1"):
+        with self.assertRaises(KeyboardInterrupt), self.first.begin("k", version="1"):
             raise KeyboardInterrupt
         self.assertTrue(self.second.run_job("k", id, version="1"))
 
@@ -40,7 +40,7 @@ class RunsTest(SiteTest):
         self.assertFalse(ending.is_alive(), "the program cannot end")
 
     def test_work_that_lost_its_lock_has_not_failed(self):
-        with self.assertRaises(Lost), self.first.job("lost", version="1", ttl=6.0) as turn:
+        with self.assertRaises(Lost), self.first.begin("lost", version="1", ttl=6.0) as turn:
             self.gateways[0].freeze()
             self.assertTrue(turn.lost.wait(PATIENCE))
             # The gateway is back before the lease ends, and could record a failure.
@@ -74,7 +74,7 @@ class RunsTest(SiteTest):
             if key == "earlier":
                 signal.signal(TERM, flag)
                 signal.raise_signal(TERM)
-            with leasehold_client.Client(*addresses).job(key, version="1"):
+            with leasehold_client.Client(*addresses).begin(key, version="1"):
                 if key == "loop":
                     asyncio.run(in_a_loop())
                 if not told:
@@ -92,7 +92,7 @@ class RunsTest(SiteTest):
 
     def test_work_that_says_so_is_done_in_spite_of_its_cancel(self):
         cancel = threading.Event()
-        with self.first.job("finished", version="1", cancel=cancel) as turn:
+        with self.first.begin("finished", version="1", cancel=cancel) as turn:
             cancel.set()
             turn.succeed()
         self.assertFalse(self.second.migrate("finished", "1", self.fail))

@@ -24,7 +24,7 @@ from leasehold_client import Client  # noqa: E402
 
 client = Client(*addresses)
 if scene == "exit in a job":
-    with client.job(key, version="1"):
+    with client.begin(key, version="1"):
         sys.exit(int(code))
 elif scene in ("exit with a hold", "end with a hold"):
     client.acquire(key, ttl=3600.0)

@@ -155,7 +155,7 @@ class SystemsTest(unittest.TestCase):
     def test_an_exit_counts_as_the_system_reports_it(self) -> None:
         code = """if True:
             import signal, sys, leasehold_client
-            with leasehold_client.Client(sys.argv[1]).job(sys.argv[2], version="1"):
+            with leasehold_client.Client(sys.argv[1]).begin(sys.argv[2], version="1"):
                 if sys.argv[3] == "signal":
                     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
                     signal.raise_signal(signal.SIGTERM)

@@ -11,8 +11,8 @@ from tests.site import PATIENCE, SiteTest
 class TriesTest(SiteTest):
     def test_a_try_returns_none_only_for_a_lock_that_is_not_free(self):
         self.assertFalse(self.second.is_locked("tried"))
-        with self.first.try_lock("tried") as held, self.second.try_lock("tried") as other:
-            self.assertEqual((held.key, other), ("tried", None))
+        with self.first.try_acquire("tried") as held:
+            self.assertEqual((held.key, self.second.try_acquire("tried")), ("tried", None))
             self.assertIsNone(self.second.try_acquire("tried", wait=0.1))
             self.assertIsNone(asyncio.run(self.second.try_acquire_async("tried")))
             self.assertTrue(asyncio.run(self.second.is_locked_async("tried")))

@@ -24,6 +24,12 @@ OPENED: dict[str, Client] = {}
 
 
 def store_setting() -> str:
+    if os.environ.get("LEASEHOLD_STORE") and not hasattr(settings, "LEASEHOLD_STORE"):
+        raise ImproperlyConfigured(
+            "the environment variable LEASEHOLD_STORE is set, but Django only reads the setting, "
+            "so its locks would not exclude those of other programs. In settings.py, add "
+            'LEASEHOLD_STORE = os.environ["LEASEHOLD_STORE"], or "default" to use that database.'
+        )
     store = getattr(settings, "LEASEHOLD_STORE", DEFAULT_DB_ALIAS)
     if not isinstance(store, str) or (store not in connections and ":" not in store):
         raise ImproperlyConfigured(

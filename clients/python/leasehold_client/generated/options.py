@@ -186,7 +186,7 @@ def begin_fields(
     **unknown: object,
 ) -> Fields:
     if unknown:
-        raise unknown_option("job", unknown)
+        raise unknown_option("run_job", unknown)
     fields: Fields = {}
     if alarm_after is not None:
         fields["alarm_after_ms"] = alarm_after

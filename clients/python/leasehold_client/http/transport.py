@@ -79,6 +79,12 @@ def checked_tls(
     addresses: tuple[str, ...], token: str | None, tls: ssl.SSLContext | None
 ) -> ssl.SSLContext | None:
     """Validates the gateway settings, and returns the TLS context to use."""
+    for address in addresses:
+        if re.fullmatch(r"([\w.-]+|\[[\da-f:]+\]):\d{1,5}(/\d*)?", address):
+            raise ValueError(
+                f'the address has no scheme. Use Client("redis://{address}") or another store\'s '
+                f'URL, or Client("http://{address}") for a gateway.'
+            )
     if not all(map(is_http_address, addresses)):
         message = "invalid gateway address. Use the form http://127.0.0.1:7600, without a password"
         store = "A store URL, such as redis://localhost, cannot be combined with other addresses."

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import builtins
 import contextlib
+import os
 import sys
 import weakref
 from collections.abc import Callable
@@ -16,12 +17,14 @@ from ..errors import ERROR_CLASSES, Cancelled, Error, JsonObject, Lost
 from ..holds import Held
 from ..steps import Cancel, Steps
 from ..system import WINDOWS, process_id
+from ..transactions.ambient import KeptRun, open_transactions
 from ..transport import HoldHandle, Transport
 from ..wishes import Skip
 from .signals import SignalWatch
 
 #: How many characters of a failure's reason are sent. It is truncated further before it is stored.
 MAX_REASON_LENGTH = 4000
+MAX_CAUSES = 8
 
 
 class Turn(Held):
@@ -32,6 +35,7 @@ class Turn(Held):
     #: The outcome that was sent but not yet confirmed. Its caller may have been cancelled.
     _reported: bool | None = None
     _signals: SignalWatch | None = None
+    _stores_messages = False
 
     def __init__(
         self,
@@ -48,7 +52,8 @@ class Turn(Held):
         super().__init__(transport, key, handle)
 
     def succeed(self) -> None:
-        """Records the run as successful. Raises Lost if another client may also run the job."""
+        """Records the run as successful. Raises Lost if another client may also run the job.
+        Inside a transaction, it succeeds at the commit, and a rollback fails it."""
         try:
             run(self._end(True, None))
         except BaseException:
@@ -61,10 +66,10 @@ class Turn(Held):
         return self._end(True, None)
 
     def fail(self, code: int | None = None, *, reason: str | BaseException | None = None) -> None:
-        """Records the run as failed, with an optional exit code or reason. The first line of the
-        reason appears in the job's status and history."""
+        """Records the run as failed, with an optional exit code or reason. The job's status and
+        history show the first line of a string, or an exception's type and location."""
         try:
-            run(self._end(False, code, describe(reason)))
+            run(self._end(False, code, describe(reason, self._stores_messages)))
         except BaseException:
             self._abandon()
             raise
@@ -74,7 +79,7 @@ class Turn(Held):
         self, code: int | None = None, *, reason: str | BaseException | None = None
     ) -> Steps[None]:
         """Async version of `fail`. It starts when called, not when awaited."""
-        return self._end(False, code, describe(reason))
+        return self._end(False, code, describe(reason, self._stores_messages))
 
     def _enter(self, runner: Any, options: dict[str, Any] | None) -> None:
         super()._enter(runner, options)
@@ -114,7 +119,7 @@ class Turn(Held):
                 yield from super()._finish(error)
                 return
             try:
-                yield from self._end(code == 0, code, describe(error))
+                yield from self._end(code == 0, code, describe(error, self._stores_messages))
             except Error:
                 if code == 0:  # do not exit with 0 if the success was not recorded
                     raise
@@ -142,7 +147,12 @@ class Turn(Held):
             raise self._recall_error() if self._is_recalled else ended
         try:
             self._reported = ok
-            yield from self._end_by(self._handle.end(ok, code, reason))
+            is_held = ok and not self._is_released and self._handle.remaining() > 0.0
+            if is_held and (transactions := open_transactions()):
+                self._forget()
+                KeptRun(self._transport, self.key, self._handle, {}).keep(transactions)
+            else:
+                yield from self._end_by(self._handle.end(ok, code, reason))
         except Error:
             self._reported = None
             raise
@@ -151,8 +161,8 @@ class Turn(Held):
         self._recorded = ok
 
 
-def describe(failure: object) -> str | None:
-    """An exception's type and message, or the string itself, as valid Unicode."""
+def describe(failure: object, has_message: bool) -> str | None:
+    """Returns a failure's reason as valid Unicode. Messages are opt-in, as they contain secrets."""
     is_exit = isinstance(failure, SystemExit) and isinstance(failure.code, (int, type(None)))
     if failure is None or is_exit:  # the exit code is recorded instead
         return None
@@ -163,9 +173,27 @@ def describe(failure: object) -> str | None:
             break
         failure = inner[0]
     parts = [type(failure).__name__] if isinstance(failure, BaseException) else []
-    with contextlib.suppress(Exception):  # `__str__` may be broken
-        parts.append(str(failure)[:MAX_REASON_LENGTH])
-    return ": ".join(parts).encode(errors="replace").decode()
+    if isinstance(failure, BaseException) and not has_message:
+        parts = [origin_of(failure)]
+    else:
+        with contextlib.suppress(Exception):  # `__str__` may be broken
+            parts.append(str(failure))
+    return ": ".join(parts)[:MAX_REASON_LENGTH].encode(errors="replace").decode()
+
+
+def origin_of(error: BaseException) -> str:
+    """Returns "TYPE at FILE:LINE, caused by TYPE"."""
+    place, trace, chain = "", error.__traceback__, [error]
+    while trace is not None:
+        place = f" at {os.path.basename(trace.tb_frame.f_code.co_filename)}:{trace.tb_lineno}"
+        trace = trace.tb_next
+    while len(chain) <= MAX_CAUSES:
+        cause = chain[-1].__cause__ if chain[-1].__suppress_context__ else chain[-1].__context__
+        if cause is None or any(cause is it for it in chain):
+            break
+        chain.append(cause)
+    first, *causes = (type(it).__name__ for it in chain)
+    return ", caused by ".join([first + place, *causes])
 
 
 def exit_code_of(error: BaseException) -> int | None:

@@ -1,32 +1,62 @@
-"""The warning for a decorator's fixed key that was meant as a template."""
+"""Rejects keys under which different calls or messages would be treated as the same one."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
-from ..logs import warn_once
+if TYPE_CHECKING:
+    from inspect import Parameter
 
-#: Captures the name in `{name}`, `{name.id}`, `%(name)s` and `<int:name>`. `{}` and `%s` have none.
-PLACEHOLDER = r"\{(\w*)(?:[.\[!:][^{}]*)?\}|%\((\w+)\)[sd]|<(?:\w+:)?(\w+)>|%[sd]\b"
+#: Captures the name in `{name}`, `{name.id}`, `${name}`, `%(name)s` and `<int:name>`.
+PLACEHOLDER = r"\$?\{(\w+)((?:[.\[!:][^{}]*)?)\}|%\((\w+)\)[sd]|<(?:\w+:)?(\w+)>"
 
 
-def warn_of_template(key: str, function: Callable[..., object]) -> None:
-    """Warns only if a placeholder seems to refer to an argument, because braces are also Redis hash
-    tags, as in "{user1}:x"."""
+def parameters_of(function: Callable[..., object]) -> list[Parameter]:
     import inspect
 
-    names = ["".join(groups) for groups in re.findall(PLACEHOLDER, key)]
     try:
-        parameters = inspect.signature(function).parameters if names else ()
-    except Exception:  # some callables have no signature
-        return
-    for name in names if parameters else ():
-        if name in (*parameters, "", "0", "id") or name.endswith("_id"):
-            warn_once(
-                f"the key %r is not a template, so {name or 'its placeholder'} is not filled in "
-                "and all calls share this one key. Pass a function of the call's arguments "
-                'instead, such as: lambda order_id: f"charges/{order_id}"',
-                key,
-            )
-            return
+        return list(inspect.signature(function).parameters.values())
+    except (TypeError, ValueError):  # some callables have no signature
+        return []
+
+
+def key_function(parameters: list[Parameter], template: str) -> str:
+    """Returns the source of a lambda that builds the key. It omits defaults that may be secret."""
+    import inspect
+
+    def bare(it: Parameter) -> Parameter:
+        is_shown = it.default is it.empty or isinstance(it.default, (int, type(None)))
+        return it.replace(annotation=it.empty, default=it.default if is_shown else None)
+
+    return f'lambda {str(inspect.Signature(list(map(bare, parameters))))[1:-1]}: f"{template}"'
+
+
+def reject_template(key: str, function: Callable[..., object]) -> None:
+    """Rejects a placeholder that names an argument. Other braces are literal, because Redis hash
+    tags such as "{user1}:x" use them."""
+    parameters = parameters_of(function) if re.search(PLACEHOLDER, key) else []
+    names = {it.name for it in parameters}
+
+    def as_field(found: re.Match[str]) -> str:
+        name = found[1] or found[3] or found[4]
+        if name not in names:
+            return found[0].replace("{", "{{").replace("}", "}}")
+        return f"{{{name}{found[2] or ''}}}"
+
+    if any((it[1] or it[3] or it[4]) in names for it in re.finditer(PLACEHOLDER, key)):
+        raise TypeError(
+            f"the key {key!r} is not a template, so all calls would share it. Pass a function of "
+            f"the arguments: {key_function(parameters, re.sub(PLACEHOLDER, as_field, key))}"
+        )
+
+
+def reject_fixed_id(key: str, function: Callable[..., object]) -> None:
+    parameters = parameters_of(function)
+    if name := next((it.name for it in parameters if it.name not in ("self", "cls")), None):
+        raise TypeError(
+            f"the id {key!r} is fixed, so calls with other arguments would get the first call's "
+            "result. Pass a function that returns each message's own id, such as: "
+            + key_function(parameters, f"{key.rstrip('/')}/{{{name}}}")
+        )

@@ -1,6 +1,6 @@
-"""Builds a TypeError with suggestions for an unknown option.
+"""Builds errors with suggestions for an unknown option or method.
 
-It is raised only where Python would raise its own TypeError. An earlier check would reject the
+A TypeError is raised only where Python would raise its own. An earlier check would reject the
 options that a subclass adds, and blocks or decorated functions that are never used.
 """
 
@@ -10,7 +10,7 @@ import functools
 import sys
 from collections.abc import Callable, Iterable
 from types import CodeType, FrameType, FunctionType
-from typing import Any, TypeVar
+from typing import Any, NoReturn, TypeVar
 
 Class = TypeVar("Class", bound=type)
 
@@ -29,8 +29,24 @@ OPTION_HINTS = [
     ("expire expires expiry lease", "ttl", "Use `ttl`."),
     ("tz timezone tzinfo", "zone", 'Use `zone`, such as zone="Europe/Paris".'),
     ("host port db url password", "token", 'Pass a URL, as in Client("redis://localhost:6379").'),
-    ("reentrant", "ttl", "Only `lock`, `try_lock` and `locked` can be reentrant."),
+    ("reentrant", "ttl", "Only `lock` and `locked` can be reentrant."),
 ]
+METHOD_HINTS = {
+    "try_lock": "Use `with client.lock(key, wait=0):` and catch NotAcquired, or "
+    "`if held := client.try_acquire(key):` followed by `with held:`.",
+    "job": "Use `client.run_job(key, work, every=…)`, or decorate with `@client.once(key, …)`.",
+    **dict.fromkeys(
+        ("extend", "reacquire", "refresh", "renew"),
+        "Remove the call, because a lock is renewed automatically until it is released. Use "
+        "`held.check()` to verify that it is still held.",
+    ),
+}
+
+
+def unknown_attribute(owner: object, name: str) -> NoReturn:
+    """A `__getattr__` that adds advice for the methods that people expect."""
+    message = f"{type(owner).__name__!r} object has no attribute {name!r}"
+    raise AttributeError(f"{message}. {METHOD_HINTS[name]}" if name in METHOD_HINTS else message)
 
 
 def supported_options(call: str) -> list[str]:

@@ -7,14 +7,14 @@ from typing import Any
 
 from ..block_stack import reject_nested_id
 from ..calls import Calls
-from ..errors import Lost, NoResult, reject_inner_no_result
+from ..errors import Lost, NoResult, TransactionError, reject_inner_no_result
 from ..holds import Held
-from ..logs import warn_once
 from ..mistakes.options import unknown_option
 from ..steps import Cancel, Steps
 from ..telemetry.spans import traced
+from ..transactions.ambient import kept_lock, open_transactions, wait_in_seconds
 from ..transport import LockRequest
-from ..wishes import DEFAULT_TTL, Duration, Serializer, check_times, in_seconds
+from ..wishes import DEFAULT_TTL, DEFAULT_WAIT, Duration, Serializer, check_times, in_seconds
 from .results import ResultCodec
 from .typed_values import compact_json
 
@@ -39,7 +39,11 @@ class Processing(Held):
                 f"the lock on {self.key!r} was lost or released before the work finished. The "
                 "work is not recorded as done, so another caller may repeat it."
             )
-        text = self._codec.encode(self._returned[0])
+        try:
+            text = self._codec.encode(self._returned[0])
+        except BaseException:  # such as a serializer's SystemExit. The work is done all the same
+            yield from self._end_by(self._handle.finish(None))
+            raise
         try:
             yield from self._end_by(self._handle.finish(text if isinstance(text, str) else None))
         except NoResult as rejection:  # the store has a smaller limit
@@ -58,20 +62,38 @@ def fingerprint_of(payload: object) -> str | None:
     if not isinstance(payload, (bytes, bytearray, memoryview)):
         try:
             text = payload if isinstance(payload, str) else compact_json(payload, True)
+            reject_hidden_items(payload)
         except TypeError as error:
             advice = "Pass bytes, a string or JSON-serializable data, ideally the raw message body."
             raise TypeError(f"the payload cannot be hashed: {error}. {advice}") from None
-        if "{}" in text and hides_items(payload):
-            warn_once("a dict in the payload was hashed as {}, without its items. Pass plain data.")
         payload = text.encode()
     return hashlib.sha256(payload).hexdigest()
 
 
-def hides_items(payload: object) -> bool:
-    """Detects dict subclasses that keep their items elsewhere, which `json` writes as `{}`."""
+def reject_hidden_items(payload: Any) -> None:
+    """Rejects the dicts of web frameworks if `json` omits some of their items, as different
+    requests would then get the same hash."""
     if isinstance(payload, dict):
-        return any(map(hides_items, payload.values())) if dict.__len__(payload) else bool(payload)
-    return isinstance(payload, (list, tuple)) and any(map(hides_items, payload))
+        getlist = getattr(type(payload), "getlist", None)
+        has_repeats = getlist and any(len(getlist(payload, it)) > 1 for it in payload)
+        if has_repeats or (payload and not dict.__len__(payload)):
+            raise TypeError(f"JSON omits items of a {type(payload).__name__}")
+        payload = list(payload.values())
+    for item in payload if isinstance(payload, (list, tuple)) else ():
+        reject_hidden_items(item)
+
+
+def reject_open_transaction(key: str) -> None:
+    if open_transactions():
+        error = TransactionError(
+            f"the id {key!r} would stay done if the surrounding transaction rolled back. If the "
+            "work writes rows, pass `connection=connection` instead of opening that transaction, "
+            "so that the id commits with them (under Django's ATOMIC_REQUESTS, add "
+            "`@transaction.non_atomic_requests`). If a rollback cannot undo the work, as with a "
+            "card payment, pass `outside_effect=True`."
+        )
+        error.problem = "open"
+        raise error
 
 
 def begin_processing(
@@ -83,8 +105,9 @@ def begin_processing(
     keep: Duration | None = None,
     serializer: Serializer | None = None,
     on_replay: Callable[[str], object] | None = None,
+    outside_effect: bool = False,
     ttl: Duration = DEFAULT_TTL,
-    wait: Duration | None = None,
+    wait: Duration | None = DEFAULT_WAIT,
     owner: str | None = None,
     cancel: Cancel | None = None,
     max_hold: Duration | None = None,
@@ -95,8 +118,11 @@ def begin_processing(
         raise unknown_option("run_idempotent", unknown)
     check_times(keep=(kept := in_seconds("keep", keep)))
     codec = ResultCodec(key, serializer, on_replay)
-    transport, _ = calls.prepare(key, LockRequest(), seconds := in_seconds("wait", wait), cancel)
+    if not outside_effect:
+        reject_open_transaction(key)
+    transport, _ = calls.prepare(key, LockRequest(), seconds := wait_in_seconds(wait), cancel)
     reject_nested_id(transport, key, seconds)
+    kept_lock(transport, key, None)
     fields = {"keep_ms": kept, "fingerprint": fingerprint_of(payload)}
     terms = calls.terms(ttl, owner, max_hold, False)
     begun = yield from traced(key, transport.idempotent(key, fields, terms, seconds))

@@ -16,11 +16,12 @@ from ..drivers import run, run_async
 from ..errors import Cancelled
 from ..generated.options import PoolOptions
 from ..holds import Held
+from ..mistakes.keys import reject_fixed_id, reject_template
 from ..mistakes.options import explains_options
 from ..shapes import Party
 from ..transactions.block import IdempotentTransaction, TransactionBlock
 from ..wishes import DEFAULT_TTL, Duration, IdempotencyOptions, TransactionOptions
-from ..work import decorator, require_finished
+from ..work import decorator, require_finished, require_finished_async, require_started
 from .idempotency import begin_processing
 from .partitions import Partition, PartitionWorker
 
@@ -47,8 +48,8 @@ class Recipes:
 
         Entering acquires the locks, begins the transaction and has the database check the fencing
         tokens. Exiting commits and then releases the locks, and an exception rolls back.
-        `connection` comes from Django, SQLAlchemy or a DB-API driver, and must have no open
-        transaction. See `acquire` for the options and the errors while waiting.
+        `connection` comes from Django, SQLAlchemy, asyncpg or a DB-API driver, and must have no
+        open transaction. See `acquire` for the options and the errors while waiting.
 
         Raises Stale or Conflict if the database rejected the transaction, so nothing was written.
         Raises CommitUnknown if the work may have taken effect, Lost if a lock was lost, and
@@ -72,7 +73,8 @@ class Recipes:
                 send(event, fence=current_hold().fence)
 
         `key` and `payload` are functions of the call's arguments, and `connection` and `keys` can
-        be too. See `run_idempotent` for the options and errors.
+        be too. `key` can be a fixed string only if the function has no parameters. See
+        `run_idempotent` for the options and errors.
         """
         if payload is not None and not callable(payload):
             raise TypeError(
@@ -94,8 +96,14 @@ class Recipes:
                     raise TypeError(f"the transaction for {key!r} needs a `connection`, not None")
             return method(key, lambda _: work(), **given, **options)
 
+        def check(function: Any) -> None:
+            for each in [named] if isinstance(named, str) else () if callable(named) else named:
+                reject_template(each, function)
+            if isinstance(key, str):
+                reject_fixed_id(key, function)
+
         call = functools.partial(call_by, self.run_idempotent)
-        return decorator(key, call, functools.partial(call_by, self.run_idempotent_async))
+        return decorator(key, call, functools.partial(call_by, self.run_idempotent_async), check)
 
     def run_idempotent(
         self,
@@ -122,6 +130,8 @@ class Recipes:
             connection  commits the id together with the work, as in `transaction`. The work must
                         use `held.connection`
             keys        additional locks whose fencing tokens that transaction checks
+            outside_effect  declares that a rollback cannot undo the work, as with a card payment.
+                        Without it, a call inside a transaction raises TransactionError
 
         Raises InProgress if another caller is still working after `wait`, PayloadMismatch if the id
         was used with a different payload, and Lost if the work may not have been recorded. If the
@@ -132,7 +142,7 @@ class Recipes:
             fenced = IdempotentTransaction(self._calls, key, payload, connection, keys, options)
             with fenced as locks:
                 if fenced.is_due:
-                    fenced.record(require_finished(key, work(locks)))
+                    fenced.record(require_started(key, work(locks)))
             return cast("Value", fenced.result())
         stored: list[Value] = []
         with Block(begin_processing, (self._calls, key, payload, stored.append), options) as held:
@@ -157,14 +167,14 @@ class Recipes:
             fenced = IdempotentTransaction(self._calls, key, payload, connection, keys, options)
             async with fenced as locks:
                 if fenced.is_due:
-                    fenced.record(require_finished(key, await work(locks), True))
+                    fenced.record(require_started(key, await work(locks), True))
             return cast("Value", fenced.result())
         stored: list[Value] = []
         block = Block(begin_processing, (self._calls, key, payload, stored.append), options)
         async with block as held:
             if held is None:
                 return stored[0]
-            held._returned = (value := require_finished(key, await work(held), True),)
+            held._returned = (value := await require_finished_async(key, await work(held)),)
         return cast("Value", value)
 
     def lock_any(self, keys: Iterable[str], **options: Unpack[PoolOptions]) -> Block[Held]:

@@ -18,7 +18,7 @@ from ..logs import log_bug, warn
 from ..steps import Backoff, Pending, Signal, Steps, Wait
 from ..system import now
 from ..wishes import Duration, Fields, check_call
-from ..work import require_finished
+from ..work import require_finished, require_finished_async
 
 
 class Partition(Held):
@@ -79,7 +79,7 @@ class Partition(Held):
             if self._ticket.acquire(blocking=False):
                 with self._reporting():
                     async with self:
-                        require_finished(self.key, await work(self), True)
+                        await require_finished_async(self.key, await work(self))
 
         self._task = need_asyncio().get_loop().create_task(serve())
 

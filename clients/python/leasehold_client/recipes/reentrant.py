@@ -8,8 +8,16 @@ import weakref
 from types import TracebackType
 from typing import Any, cast
 
-from ..block_stack import BLOCK_STACK, InnerBlock, caller, open_blocks, push_block
-from ..blocks import Block, Entered, reject_cancel
+from ..block_stack import (
+    BLOCK_STACK,
+    InnerBlock,
+    caller,
+    covers,
+    open_blocks,
+    push_block,
+    trio_task,
+)
+from ..blocks import Block, reject_cancel
 from ..calls import Calls
 from ..claims import Claim
 from ..drivers import eager, need_asyncio, run
@@ -23,23 +31,11 @@ from ..system import process_id
 
 def innermost_runner() -> Any:
     """Like `caller`, but also tells apart the greenlets and the trio tasks of one thread."""
-    if (trio := sys.modules.get("trio.lowlevel")) is not None:
-        with contextlib.suppress(RuntimeError):
-            return trio.current_task()
+    if (task := trio_task()) is not None:
+        return task
     if (greenlet := sys.modules.get("greenlet")) and greenlet.getcurrent().parent is not None:
         return greenlet.getcurrent()
     return caller()
-
-
-def covers(outer: dict[str, Any], inner: dict[str, Any]) -> bool:
-    """Whether a hold with the `outer` options guarantees everything that `inner` requests."""
-    return (
-        outer.get("slots") == inner.get("slots")
-        and bool(outer.get("stored_slots")) == bool(inner.get("stored_slots"))
-        and (outer.get("units") or 1) >= (inner.get("units") or 1)
-        and bool(inner.get("shared") or not outer.get("shared"))
-        and inner.get("sequence") in (None, outer.get("sequence"))
-    )
 
 
 class Entry:
@@ -127,13 +123,13 @@ class Entry:
         return not entries and vars(self.held).setdefault("_last_entry", id(self)) == id(self)
 
 
-class ReentrantBlock(Block[Entered]):
+class ReentrantBlock(Block[Held]):
     """Shares an enclosing reentrant block's hold, or acquires the lock if there is none."""
 
     _entry: Entry | None = None
 
-    def __init__(self, calls: Calls, take: Any, key: str, options: Any) -> None:
-        super().__init__(take, (key,), options)
+    def __init__(self, calls: Calls, key: str, options: Any) -> None:
+        super().__init__(calls.acquire, (key,), options)
         self._calls, self._key = calls, key
 
     def _own_hold(self, entry: Entry) -> Held | None:
@@ -159,15 +155,14 @@ class ReentrantBlock(Block[Entered]):
                 return cast("Held", held)
         return None
 
-    def __enter__(self) -> Entered:
+    def __enter__(self) -> Held:
         statement, claim, entry = statement_of(self), Claim(), Entry(False)
         try:
             steps = self._begin()
             held = self._own_hold(entry) or claim.take(steps, self._options.get("cancel"))
-            if held is not None:
-                self._entry = entry
-                entry.open(held, statement, self._options, None)
-            return cast("Entered", held)
+            self._entry = entry
+            entry.open(held, statement, self._options, None)
+            return held
         except BaseException:
             entry.abandon()
             claim.abandon()
@@ -182,16 +177,15 @@ class ReentrantBlock(Block[Entered]):
     ) -> None:
         run(self._close(error))
 
-    async def __aenter__(self) -> Entered:
+    async def __aenter__(self) -> Held:
         reject_cancel(self._options)
         statement, task, claim, entry = statement_of(self), need_asyncio(), Claim(), Entry(True)
         try:
             steps = self._begin()
             held = self._own_hold(entry) or await claim.take_async(steps, task)
-            if held is not None:
-                self._entry = entry
-                entry.open(held, statement, self._options, self._creator)
-            return cast("Entered", held)
+            self._entry = entry
+            entry.open(held, statement, self._options, self._creator)
+            return held
         except BaseException:
             entry.abandon()
             claim.abandon()

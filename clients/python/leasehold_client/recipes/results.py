@@ -8,10 +8,19 @@ from typing import Any
 from ..errors import NoResult
 from ..generated.constants import MAX_RESULT_BYTES
 from ..wishes import Serializer
-from .typed_values import compact_json, join_value, parse_json, split_value
+from .typed_values import as_builtin, compact_json, join_value, parse_json, split_value
 
 #: Starts a typed result's first line, followed by the format version, language and types.
 TYPED_RESULT = "leasehold-result/"
+
+
+def typed_text(value: object) -> str:
+    """Returns plain JSON if parsing it gives the same value, and otherwise adds the types."""
+    plain, types = split_value(value)
+    if not types:
+        return compact_json(plain)
+    join_value(plain, types)  # fail now if a replay could never work
+    return f"{TYPED_RESULT}1 python {compact_json(types)}\n{compact_json(plain)}"
 
 
 class ResultCodec:
@@ -60,11 +69,14 @@ class ResultCodec:
         if self._serializer is not None:
             return self._serializer.dumps(value)
         try:
-            return compact_json(value)
+            if len(text := compact_json(value)) > MAX_RESULT_BYTES:
+                return text  # `encode` rejects it
         except TypeError:
-            plain, types = split_value(value)
-        join_value(plain, types)  # fail now if a replay could never work
-        return f"{TYPED_RESULT}1 python {compact_json(types)}\n{compact_json(plain)}"
+            return typed_text(value)
+        try:
+            return typed_text(value)
+        except TypeError:  # an SDK's response is often a subclass of `dict`
+            return typed_text(as_builtin(value))
 
     def _value_of(self, text: str) -> Any:
         import re

@@ -145,6 +145,26 @@ def split_value(value: Any) -> tuple[Any, Any]:
     raise TypeError(f"a value of type {type(value).__name__} needs a `serializer`")
 
 
+def as_builtin(value: Any) -> Any:
+    """Replaces the subclasses in JSON-serializable data with their built-in base classes."""
+    if isinstance(value, dict):
+        items = dict(value.items())
+        if items != dict(dict.items(value)):
+            raise TypeError(f"a {type(value).__name__} hides items, and needs a `serializer`")
+        return {as_builtin(key): as_builtin(it) for key, it in items.items()}
+    family = class_family(type(value))
+    if isinstance(value, tuple):
+        kind = type(value) if family == "namedtuple" else tuple
+        return tuple.__new__(kind, map(as_builtin, value))
+    if isinstance(value, list):
+        return list(map(as_builtin, value))
+    if family == "enum" or value is None or isinstance(value, bool):
+        return value
+    if isinstance(value, str):
+        return str.__str__(value)
+    return int.__int__(value) if isinstance(value, int) else float.__float__(value)
+
+
 def split_key(key: object) -> tuple[str, Any]:
     plain, types = split_value(key)
     return (plain, types) if isinstance(plain, str) else (compact_json(plain), ["key", types])

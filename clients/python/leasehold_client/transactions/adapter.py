@@ -10,14 +10,18 @@ import abc
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from typing import Any, cast
 
-from ..errors import Unsupported
+from ..errors import TransactionError, Unsupported
 from ..generated.sql import SQL_DIALECTS, SqlDialect
 from ..steps import Result
 
-OTHER_DATABASE = (
-    "a fenced transaction also queried the database %r, which it does not protect. If that is a "
-    "replica, updates can be lost: read from the transaction's own database."
-)
+
+def other_database(name: object, advice: str) -> TransactionError:
+    error = TransactionError(
+        f"a fenced transaction tried to query the database {name!r}, which it does not protect. "
+        f"Reading from a replica could lose updates. {advice}"
+    )
+    error.problem = "other-database"
+    return error
 
 
 class Rejection(Exception):
@@ -37,6 +41,8 @@ class Adapter(abc.ABC):
     #: If `commit` raised, whether the database had already committed. None if unknown.
     is_committed: bool | None = None
     is_async = False
+    #: Whether `ambient.py` finds the transaction through the framework.
+    is_ambient = False
     #: Whether `begin` has certainly left autocommit mode. Otherwise the database checks it.
     is_confirmed = True
     #: Framework-specific advice, by problem name.

@@ -10,7 +10,7 @@ from collections.abc import Callable, Coroutine, Iterable
 from typing import Any
 
 from ..block_stack import caller, open_blocks
-from ..blocks import reject_cancel
+from ..blocks import NoTruthValue, reject_cancel
 from ..calls import Calls
 from ..claims import Claim
 from ..drivers import need_asyncio, run, run_async
@@ -21,13 +21,14 @@ from ..recipes.idempotency import fingerprint_of
 from ..recipes.results import ResultCodec
 from ..steps import Steps, running_task
 from ..wishes import DEFAULT_TTL, check_times, in_seconds, listed_keys, ttl_in_seconds
-from ..work import unfinished_parts
 from .adapter import run_blocking
+from .ambient import TransactionWatch
 from .locking import Transaction, lock_for_transaction
 from .protocol import Attempt, message_of
+from .unfinished import unfinished_parts
 
 
-class TransactionBlock:
+class TransactionBlock(NoTruthValue):
     """A fenced transaction for one `with` or `async with` block."""
 
     _attempt: Attempt
@@ -38,6 +39,7 @@ class TransactionBlock:
         self._calls, self._connection, self._options = calls, connection, options
         self._keys = [keys] if isinstance(keys, str) else list(dict.fromkeys(keys))
         self._ids: list[str] = []
+        self._watch = TransactionWatch()
         self._claim, self._creator, self._use = Claim(), running_task(), threading.Lock()
 
     def __enter__(self) -> Transaction:
@@ -105,6 +107,7 @@ class TransactionBlock:
             if held.remaining() <= 0.0:
                 raise attempt.problem("lost")
             attempt.adapter.guard_work(attempt.problem)
+            held._watch = None if attempt.adapter.is_ambient else self._watch
 
     def _reports_loss(self, error: BaseException | None) -> bool:
         is_loss = isinstance(error, Lost) and not isinstance(error, Stale)
@@ -121,8 +124,11 @@ class TransactionBlock:
                 if self._claim.held.remaining() <= 0.0:
                     raise await attempt.loss_in_work()
                 await attempt.run_phase("after")
-                self._claim.held._pool = None  # a hook may begin the next transaction
+                self._watch.check()
+                # A hook may begin the next transaction.
+                self._claim.held._pool = self._claim.held._watch = None
                 await attempt.step("commit", attempt.adapter.commit())
+                attempt.adapter.is_committed = True
         finally:
             try:
                 await attempt.close()
@@ -137,11 +143,13 @@ class TransactionBlock:
             self._claim.abandon()
             return
         held._runner = None
-        with contextlib.suppress(Exception):  # an error would make the caller repeat the work
-            if self._attempt.adapter.is_async:
-                await run_async(held._release())
-            else:
-                run(held._release())
+        adapter = self._attempt.adapter
+        for steps in (self._watch.end(bool(adapter.is_committed)), held._release()):
+            with contextlib.suppress(Exception):  # an error would make the caller repeat the work
+                if adapter.is_async:
+                    await run_async(steps)
+                else:
+                    run(steps)
 
     def _before_hooks(self) -> None:
         """Releases the locks before commit hooks, which may fail, be slow or lock the same key."""
@@ -174,6 +182,11 @@ class IdempotentTransaction(TransactionBlock):
         keys: str | Iterable[str],
         options: Any,
     ) -> None:
+        if options.pop("outside_effect", False):
+            raise TypeError(
+                "`outside_effect` cannot be combined with `connection`, whose rollback frees the "
+                "id. Remove one of them."
+            )
         keep, serializer = options.pop("keep", None), options.pop("serializer", None)
         self._codec = ResultCodec(key, serializer, options.pop("on_replay", None))
         super().__init__(calls, keys, connection, options)

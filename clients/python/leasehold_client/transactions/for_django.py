@@ -1,17 +1,15 @@
-"""The fenced transaction adapter for Django. It also keeps the work's reads away from replicas, and
-warns if an ordinary lock is released inside an open Django transaction."""
+"""The fenced transaction adapter for Django. It also keeps the work's reads away from replicas."""
 
 from __future__ import annotations
 
 import contextlib
 import contextvars
 import re
-import sys
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from ..logs import warn_once
-from .adapter import OTHER_DATABASE, Adapter, Rejection, dialect_named
+from .adapter import Adapter, Rejection, dialect_named, other_database
+from .ambient import in_atomic_block, watch_of
 from .for_dbapi import driver_in_transaction
 
 SQL_WRITE = re.compile(
@@ -19,12 +17,6 @@ SQL_WRITE = re.compile(
     r"(INSERT|UPDATE|DELETE|MERGE|REPLACE|TRUNCATE)\s",
     re.I | re.S,
 )
-IS_STANDBY = {
-    "postgresql": "SELECT pg_is_in_recovery()",
-    "mysql": "SELECT @@read_only, @@innodb_read_only",
-}
-#: The result of `IS_STANDBY` for each alias.
-STANDBYS: dict[str, bool] = {}
 #: During the work, the adapter of its transaction.
 DJANGO_WORK: contextvars.ContextVar[DjangoAdapter | None]
 DJANGO_WORK = contextvars.ContextVar("django", default=None)
@@ -44,74 +36,14 @@ class ReadRouter:
             DJANGO_WORK.reset(token)
 
 
-def has_same_name(other: Any, own: Any) -> bool:
-    """Whether `other` has the same name as `own`, and either the same settings or a read-only
-    server. The name alone also matches unrelated servers, and other schemas in `OPTIONS`."""
-    keys = ("NAME", "HOST", "PORT", "OPTIONS")
-    differences = [it for it in keys if other.settings_dict[it] != own.settings_dict[it]]
-    if not differences or "NAME" in differences:
-        return not differences
-    if other.alias not in STANDBYS:
-        with contextlib.suppress(Exception):  # a replica may be down
-            other.ensure_connection()
-            # The driver's cursor bypasses the transaction's guards.
-            with contextlib.closing(other.connection.cursor()) as cursor:
-                cursor.execute(IS_STANDBY[other.vendor])
-                STANDBYS[other.alias] = any(cursor.fetchone())
-    return STANDBYS.get(other.alias, True)
-
-
-def is_replica(other: Any, own: Any, model: Any, is_written_to_own: bool) -> bool:
-    """Whether `other` is a replica of `own`. Unless the settings declare it, two of three signs
-    decide: `own` acts as a primary, the model is migrated there, and `has_same_name` holds. A wrong
-    guess reads either stale rows or the wrong table, so every guess logs a warning."""
-    from django.apps import apps
-    from django.db import router
-
-    if other.settings_dict["TEST"]["MIRROR"] == own.alias:
-        return True
-    is_migrated, is_primary, meta = False, is_written_to_own, model._meta
-    with contextlib.suppress(Exception):  # a router may forbid migrations
-        hints = {"model_name": meta.model_name, "model": model}
-        is_migrated = meta.managed and router.allow_migrate(own.alias, meta.app_label, **hints)
-    with contextlib.suppress(Exception):  # a database that is never read must have replicas
-        if not is_primary and (rest := [it for it in apps.get_models() if it is not model]):
-            is_primary = own.alias not in map(router.db_for_read, rest)
-    guess = is_primary if is_primary == bool(is_migrated) else has_same_name(other, own)
-    warn_once(
-        f"cannot tell whether the database {other.alias!r} is a replica of {own.alias!r}, so a "
-        f"fenced transaction reads from {(own if guess else other).alias!r}, which may be wrong. "
-        f"If it is a replica, add 'TEST': {{'MIRROR': {own.alias!r}}} to its settings. Otherwise "
-        f"return {other.alias!r} from your router's `db_for_write` for its models."
-    )
-    return guess
-
-
-def in_atomic_block(connection: Any) -> bool:
-    """Whether an `atomic` block is open, ignoring those that `TestCase` opens. Trying
-    `durable=True` is the only way to tell them apart."""
-    if not connection.in_atomic_block:
-        return False
-    from django.db import transaction
-
-    try:
-        with transaction.atomic(connection.alias, savepoint=False, durable=True):
-            return False
-    except RuntimeError:
-        return True
-
-
-def warn_of_open_transaction(key: str) -> None:
-    with contextlib.suppress(Exception):  # fails before Django 4.1, and must not fail the release
-        db = sys.modules["django.conf"].settings.configured and sys.modules["django.db"]
-        if db and any(map(in_atomic_block, db.connections.all(initialized_only=True))):
-            warn_once(
-                "the lock on %r was released inside an open Django transaction, so the next holder "
-                "may read stale data, and a rollback leaves an idempotency key marked as done. "
-                "Replace `atomic` with `client.transaction(key, connection)` or "
-                "`client.idempotent(key, connection=connection)`.",
-                key,
-            )
+def declared_primary(connection: Any) -> str | None:
+    """Returns the alias that a database replicates, which is its own if the settings say that it is
+    not a replica. Returns None if they say neither."""
+    given = connection.settings_dict
+    if "LEASEHOLD_REPLICA_OF" in given:
+        return str(given["LEASEHOLD_REPLICA_OF"] or connection.alias)
+    mirror: str | None = given["TEST"]["MIRROR"]
+    return mirror
 
 
 class DjangoAdapter(Adapter):
@@ -122,6 +54,7 @@ class DjangoAdapter(Adapter):
         "other-database": "In Django, pass `connections[router.db_for_write(Model)]`, or use "
         "`transaction.on_commit`",
     }
+    is_ambient = True
     _atomic: Any = None
 
     def __init__(self, given: Any) -> None:
@@ -130,7 +63,7 @@ class DjangoAdapter(Adapter):
         self.connection = connections[given.alias]  # the ORM uses this thread's connection
         self.dialect = dialect_named(self.connection.vendor)
         self._guards = contextlib.ExitStack()
-        #: The other databases whose queries need no further warning.
+        #: The other databases that the routers chose for models that are not in this one.
         self._separate: set[str] = set()
 
     def is_open(self) -> bool | None:
@@ -171,40 +104,55 @@ class DjangoAdapter(Adapter):
         def guard(execute: Any, sql: Any, values: Any, many: bool, context: Any) -> Any:
             if is_working and SQL_WRITE.match(str(sql)):
                 raise problem("other-database", detail=repr(context["connection"].alias))
-            if is_working and context["connection"].alias not in self._separate:
-                warn_once(OTHER_DATABASE, context["connection"].alias)
+            if is_working:
+                self._reject_possible_replica(context["connection"])
             return execute(sql, values, many, context)
 
         for other in connections.all():  # this opens no connection
             if other is not self.connection:
                 self._guards.enter_context(other.execute_wrapper(guard))
 
-    def route_read(self, model: type, hints: dict[str, Any]) -> str | None:
-        """Returns the alias to read from, or None to let the application's routers choose."""
+    def _reject_possible_replica(self, other: Any) -> None:
+        from django.db import connections
+
+        own, primary = self.connection.alias, declared_primary(other)
+        if other.alias in self._separate or (primary != own and primary in connections):
+            return
+        advice = (
+            "Remove `using`, or read before the transaction."
+            if primary == own
+            else f"In DATABASES[{other.alias!r}], set 'LEASEHOLD_REPLICA_OF' to {own!r} if it is a "
+            "replica of that database, and otherwise to None."
+        )
+        raise other_database(other.alias, advice)
+
+    def route_read(self, model: type, hints: dict[str, Any]) -> str:
+        """Returns the alias to read from."""
         from django.db import connections, router
 
         own: str = self.connection.alias
-        try:
+        home = None
+        with contextlib.suppress(Exception):  # a router may forbid writes to a model
+            # `router.db_for_write` would fall back to the instance's database, even a replica.
             writers = [it.db_for_write for it in router.routers if hasattr(it, "db_for_write")]
-            named = next(filter(None, (it(model, **hints) for it in writers)), None)
-            write = named or router.db_for_write(model, **hints)
-        except Exception:  # a router may forbid writes to a model
-            chosen: str = router.db_for_read(model, **hints)
-            return own if connections[chosen].settings_dict["TEST"]["MIRROR"] == own else chosen
-        if write != own:
-            self._separate.update([named] if named else [])
-            return None
-        with contextlib.suppress(Exception):  # a router may fail if no replica is available
+            home = next(filter(None, (it(model, **hints) for it in writers)), "default")
+        try:
             read: str = router.db_for_read(model, **hints)  # called once, because it may be random
-            other = connections[read]
-            if read != own and not is_replica(other, self.connection, model, bool(named)):
-                self._separate.add(read)
-                return read
-        return own
+        except Exception:  # a router may fail if no replica is available
+            if home == own:
+                return own
+            raise
+        if read != home and declared_primary(connections[read]) == own:
+            return own
+        if read == home:
+            self._separate.add(read)
+        return read
 
     async def flush(self) -> None:
         if self.connection.get_rollback():  # `atomic` would roll back without an error
             raise Rejection("aborted")
+        if watch := watch_of(self.connection):  # at the commit, this would be an unknown outcome
+            watch.check()
 
     async def commit(self) -> None:
         self._guards.close()

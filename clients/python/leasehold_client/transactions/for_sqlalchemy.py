@@ -8,11 +8,12 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from ..errors import TransactionError
-from ..logs import warn_once
-from .adapter import OTHER_DATABASE, Adapter, Rejection, awaited, dialect_named
+from .adapter import Adapter, Rejection, awaited, dialect_named, other_database
 
 LIBPQ_IN_ERROR = 3  # PQTRANS_INERROR
 SQLALCHEMY_COMMITS = ("commit", "commit_twophase")
+#: The execution option that names a replica's primary engine, or is None for a separate database.
+REPLICA_OF = "leasehold_replica_of"
 ROLLBACK_ONLY: weakref.WeakSet[Any] = weakref.WeakSet()
 
 
@@ -51,6 +52,11 @@ def commit_in_work() -> TransactionError:
     return error
 
 
+def primary_of(bind: Any) -> Any:
+    primary = bind.engine.get_execution_options().get(REPLICA_OF)
+    return bind if primary is None else getattr(primary, "sync_engine", primary)
+
+
 class SqlalchemyAdapter(Adapter):
     advice = {
         "open": "SQLAlchemy starts a transaction at the first query. Either end it and pass the "
@@ -76,13 +82,14 @@ class SqlalchemyAdapter(Adapter):
             self._sync_proxy is not given,
             hasattr(given, "expire_all"),
         )
-        self._bind = self._sync_proxy.get_bind() if self._is_session else self._sync_proxy
+        proxy = self._sync_proxy
+        self._bind = primary_of(proxy.get_bind()) if self._is_session else proxy
         self.dialect = dialect_named(self._bind.dialect.name)
         self._users = [it for it in (self._bind, self._sync_proxy) if hasattr(it, "in_transaction")]
         pool = self.pool = self._bind.engine.pool
         is_shared = isinstance(pool, sqlalchemy.StaticPool)  # all callers get the same connection
         self.exclusive = pool if is_shared else next(iter(self._users), None)
-        self._guards = contextlib.ExitStack()
+        self._guards, self._routing = contextlib.ExitStack(), contextlib.ExitStack()
 
     def is_open(self) -> bool:
         return any(it.in_transaction() for it in self._users if it not in ROLLBACK_ONLY)
@@ -92,6 +99,7 @@ class SqlalchemyAdapter(Adapter):
         begin = own.begin_nested if self._sync_proxy in ROLLBACK_ONLY else own.begin
         self._transaction = await awaited(begin())
         if self._is_session:
+            self._bypass_replicas(self._sync_proxy)
             own.expire_all()  # its objects may have been loaded before the lock
         self._link = await awaited(own.connection()) if self._is_session else own
         self._sync_link = self._link.sync_connection if self.is_async else self._link
@@ -102,6 +110,21 @@ class SqlalchemyAdapter(Adapter):
                 raise Rejection("no-transaction")
             if not driver.in_transaction:  # sqlite3 would only begin at the first write
                 await self.execute(self.dialect.begin)
+
+    def _bypass_replicas(self, session: Any) -> None:
+        """Overrides the session's choice of a replica until the transaction is closed."""
+        choose = session.get_bind
+
+        def get_bind(*arguments: Any, **options: Any) -> Any:
+            bind = choose(*arguments, **options)
+            is_replica = bind.engine.pool is not self.pool is primary_of(bind).engine.pool
+            return self._bind if is_replica else bind
+
+        if "get_bind" in vars(session):
+            self._routing.callback(setattr, session, "get_bind", choose)
+        else:
+            self._routing.callback(delattr, session, "get_bind")
+        session.get_bind = get_bind
 
     async def execute(self, sql: str, values: Sequence[str] = (), answers: bool = False) -> Any:
         import sqlalchemy
@@ -122,8 +145,15 @@ class SqlalchemyAdapter(Adapter):
                 raise commit_in_work()
 
         def after_begin(_session: object, _transaction: object, link: Any) -> None:
-            if link.engine.pool is not self.pool:
-                warn_once(OTHER_DATABASE, link.engine.url.host or link.engine.url.database)
+            engine = link.engine
+            is_declared = REPLICA_OF in engine.get_execution_options()
+            is_separate = is_declared and primary_of(engine).pool is not self.pool
+            if engine.pool is not self.pool and not is_separate:
+                raise other_database(
+                    engine.url.host or engine.url.database,
+                    f"Create a replica's engine with execution_options={{{REPLICA_OF!r}: primary}} "
+                    "and let the session choose it. For a separate database, set it to None.",
+                )
 
         self._listen(self._sync_link, SQLALCHEMY_COMMITS, on_commit)
         if self._is_session:
@@ -177,6 +207,7 @@ class SqlalchemyAdapter(Adapter):
 
     async def close(self) -> None:
         self._guards.close()
+        self._routing.close()
         if self.connection is None:
             return
         try:

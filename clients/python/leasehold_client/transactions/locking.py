@@ -15,7 +15,8 @@ from ..steps import Cancel, Steps, started
 from ..system import now
 from ..telemetry.spans import traced
 from ..transport import MAX_ENCLOSING_HOLDS, HoldHandle, LockRequest, release_all
-from ..wishes import DEFAULT_TTL, Duration, in_seconds
+from ..wishes import DEFAULT_TTL, DEFAULT_WAIT, Duration
+from .ambient import kept_lock, wait_in_seconds
 from .protocol import message_of
 
 
@@ -24,7 +25,6 @@ class Transaction(HeldAll):
     to its fencing token. `key` and `fence` refer to the idempotency key if there is one, and
     otherwise to the first key."""
 
-    _is_plain = False
     #: During the work, the pool that provided the connection.
     _pool: object = None
 
@@ -35,7 +35,7 @@ def lock_for_transaction(
     keys: list[str],
     *,
     ttl: Duration = DEFAULT_TTL,
-    wait: Duration | None = None,
+    wait: Duration | None = DEFAULT_WAIT,
     owner: str | None = None,
     cancel: Cancel | None = None,
     max_hold: Duration | None = None,
@@ -53,9 +53,10 @@ def lock_for_transaction(
     if rejected := options.keys() - allowed:
         raise TypeError(message_of("bad-option", detail=min(rejected)))
     fields = acquire_fields(**options)
-    request, seconds = LockRequest(fields, bool(fail_on_deadlock)), in_seconds("wait", wait)
+    request, seconds = LockRequest(fields, bool(fail_on_deadlock)), wait_in_seconds(wait)
     for key in ids + keys:
         transport, request = calls.prepare(key, request, seconds, cancel)
+        kept_lock(transport, key, None)
     terms, begun = calls.terms(ttl, owner, max_hold, False), now()
     handles: list[HoldHandle] = []
 

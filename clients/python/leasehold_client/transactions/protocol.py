@@ -11,6 +11,7 @@ from typing import Any
 from ..errors import ERROR_CLASSES, Error, reject_inner_no_result
 from ..generated.sql import SQL_PROBLEMS
 from .adapter import Adapter, Rejection, packages_of
+from .for_asyncpg import AsyncpgAdapter
 from .for_dbapi import DBAPI_DRIVERS, DbapiAdapter
 from .for_django import DjangoAdapter
 from .for_sqlalchemy import SqlalchemyAdapter
@@ -33,12 +34,14 @@ def adapter_for(connection: Any) -> Adapter:
             return DjangoAdapter(connection)
         if package == "sqlalchemy" and hasattr(connection, "begin"):
             return SqlalchemyAdapter(connection)
+        if package == "asyncpg" and hasattr(connection, "fetchrow"):
+            return AsyncpgAdapter(connection)
         if package in DBAPI_DRIVERS and hasattr(connection, "cursor"):
             return DbapiAdapter(connection, package)
     raise TypeError(
         f"unsupported `connection` of type {type(connection).__name__}. Pass a Django, psycopg, "
-        "psycopg2, PyMySQL, mysqlclient, mysql-connector or sqlite3 connection, or a SQLAlchemy "
-        "engine, connection, session or sessionmaker."
+        "psycopg2, PyMySQL, mysqlclient, mysql-connector or sqlite3 connection, an asyncpg "
+        "connection or pool, or a SQLAlchemy engine, connection, session or sessionmaker."
     )
 
 

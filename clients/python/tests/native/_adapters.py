@@ -9,6 +9,7 @@ import uuid
 from collections.abc import Callable, Mapping
 from typing import Any
 
+import asyncpg
 import django.conf
 import django.db
 import psycopg
@@ -45,6 +46,8 @@ def in_loop(call: Callable[..., Any], *arguments: Any) -> Any:
 
 def query(connection: Any, sql: str) -> Any:
     """Runs a statement, and returns the first value of a SELECT."""
+    if hasattr(connection, "fetchval"):
+        return done(connection.fetchval(sql))
     if hasattr(connection, "cursor"):
         rows = connection.cursor()
         done(rows.execute(sql))
@@ -80,6 +83,10 @@ def open_driver(kind: str, name: str, at: dict[str, Any]) -> Any:
     if "pymysql" in kind:
         rows = pymysql.cursors.DictCursor
         return pymysql.connect(**at, database=name, autocommit=is_auto, cursorclass=rows)
+    if kind == "asyncpg_pool":
+        return done(asyncpg.create_pool(**at, database=name, min_size=0, max_size=1))
+    if "asyncpg" in kind:
+        return done(asyncpg.connect(**at, database=name))
     if "psycopg2" in kind:
         made = psycopg2.connect(**at, dbname=name, cursor_factory=psycopg2.extras.RealDictCursor)
         made.autocommit = is_auto
@@ -93,7 +100,8 @@ def open_sqlalchemy(test: unittest.TestCase, kind: str, server: str, name: str, 
     if "async" in kind:
         create, maker = sqlalchemy_async.create_async_engine, sqlalchemy_async.async_sessionmaker
     place = "{user}@{host}:{port}".format(**at) if at else ""
-    url = f"{SCHEMES[server]}://{place}/{name}"
+    scheme = "postgresql+asyncpg" if "asyncpg" in kind else SCHEMES[server]
+    url = f"{scheme}://{place}/{name}"
     engine = create(url, pool_size=1, max_overflow=0, connect_args=OPTIONS.get(server, {}))
     test.addCleanup(lambda: done(engine.dispose()))
     if kind.endswith(("engine", "connection")):

@@ -6,7 +6,6 @@ import contextlib
 import io
 import itertools
 import pickle
-import uuid
 from types import SimpleNamespace
 from unittest import mock
 
@@ -17,7 +16,6 @@ from django.db import IntegrityError, connection, connections, transaction
 from django.test import TestCase, TransactionTestCase, override_settings
 from leasehold_client import TransactionError
 from leasehold_client.django import client
-from leasehold_client.transactions import for_django
 
 MESSAGE = {"id": "same in each test", "from": 1, "to": 2, "amount": 3}
 MUTEX = client.mutex("made before the test database")
@@ -31,11 +29,6 @@ class Replica:
 
     def db_for_write(self, model: type, **_: object) -> str:
         return "default"
-
-
-class OnlyAccounts:
-    def db_for_read(self, model: type, **_: object) -> str | None:
-        return "other" if model is Account else None
 
 
 class Cases:
@@ -57,26 +50,24 @@ class Cases:
 
 
 class RolledBack(Cases, TestCase):
-    def test_only_the_first_plain_hold_in_atomic_warns(self) -> None:
-        with self.assertNoLogs("leasehold"), MUTEX:
+    def test_a_mutex_and_a_pickle_use_the_test_database(self) -> None:
+        with MUTEX:
             self.assertIs(pickle.loads(pickle.dumps(client)), client)
-        with self.assertLogs("leasehold") as log:
-            for _ in range(2):
-                with transaction.atomic():
-                    if connection.vendor == "sqlite":
-                        client.run_idempotent(uuid.uuid4().hex, lambda _: None)
-                    else:
-                        client.acquire("plain").release()
-        (line,) = log.output
-        self.assertIn("client.transaction(", line)
 
 
 class Committed(Cases, TransactionTestCase):
     databases = "__all__"
 
-    @mock.patch.dict("leasehold_client.logs.WARNED", clear=True)
+    def setUp(self) -> None:
+        super().setUp()
+        self.enterContext(mock.patch.dict(connections["other"].settings_dict))
+
+    def declare(self, primary: str | None) -> None:
+        connections["other"].settings_dict["LEASEHOLD_REPLICA_OF"] = primary
+
     @override_settings(DATABASE_ROUTERS=[Replica()])
     def test_a_read_in_the_work_avoids_the_replica(self) -> None:
+        self.declare("default")
         Account.objects.using("other").create(pk=1, balance=0)
         early = Account.objects.get(pk=1)
         for _ in range(3):
@@ -84,65 +75,47 @@ class Committed(Cases, TransactionTestCase):
                 add(1, 1)
                 early.refresh_from_db()
         self.assertEqual((early.balance, Account.objects.get(pk=1).balance), (10, 0))
-        with self.assertLogs("leasehold") as log, client.transaction("a", connection):
-            self.assertEqual(Account.objects.using("other").get(pk=1).balance, 0)
-        self.assertIn("replica", log.output[0])
+        with self.assertRaisesRegex(TransactionError, "Remove `using`"):
+            with client.transaction("a", connection):
+                Account.objects.using("other").get(pk=1)
 
-    def test_only_reads_from_a_replica_are_redirected(self) -> None:
+    def test_only_the_settings_say_what_is_a_replica(self) -> None:
         Account.objects.using("other").create(pk=1, balance=0)
         same = {it: connection.settings_dict[it] for it in ("NAME", "HOST", "PORT", "OPTIONS")}
         mirror = {"TEST": {"MIRROR": "default"}}
+        replica, separate = ({"LEASEHOLD_REPLICA_OF": it} for it in ("default", None))
         own, other = {"db_for_write": "default"}, {"db_for_write": "other"}
-        no_table = {"allow_migrate": False}
-        for routes, settings, expected, warning in (
-            ({}, {}, "other", "MIRROR"),
-            ({}, same, "default", "MIRROR"),
-            ({}, mirror, "default", None),
-            ({"db_for_read": "other"}, {}, "default", "MIRROR"),
-            (no_table, same, "other", "MIRROR"),
-            (own, {}, "default", "MIRROR"),
-            (own, mirror, "default", None),
-            ({**own, **no_table}, {}, "other", "MIRROR"),
-            ({**own, **no_table}, same, "default", "MIRROR"),
-            ({**own, "db_for_read": ConnectionError}, {}, "default", None),
-            ({"db_for_write": PermissionError}, {}, "other", "does not protect"),
-            ({"db_for_write": PermissionError}, mirror, "default", None),
-            (other, {**same, **mirror}, "other", None),
+        for routes, settings, expected in (
+            ({}, {}, None),
+            ({}, same, None),
+            ({}, {"LEASEHOLD_REPLICA_OF": "defualt"}, None),
+            ({}, mirror, "default"),
+            ({}, replica, "default"),
+            ({}, {**mirror, **separate}, "other"),
+            (own, {}, None),
+            (own, mirror, "default"),
+            (own, separate, "other"),
+            ({**own, "db_for_read": ConnectionError}, {}, "default"),
+            ({"db_for_write": PermissionError}, {}, None),
+            ({"db_for_write": PermissionError}, mirror, "default"),
+            (other, {}, "other"),
+            (other, {**same, **mirror}, "other"),
         ):
             methods = {it: mock.Mock(side_effect=itertools.repeat(routes[it])) for it in routes}
             methods.setdefault("db_for_read", lambda it, **_: "other" if it is Account else None)
+            rejected = self.assertRaisesRegex(TransactionError, "LEASEHOLD_REPLICA_OF")
             with (
                 self.subTest(routes=routes, settings=settings),
                 override_settings(DATABASE_ROUTERS=[SimpleNamespace(**methods)]),
                 mock.patch.dict(connections["other"].settings_dict, settings),
-                mock.patch.dict("leasehold_client.logs.WARNED", clear=True),
-                self.assertLogs("leasehold") if warning else self.assertNoLogs("leasehold") as log,
-            ):
-                for _ in range(2):
-                    with client.transaction("a", connection):
-                        balance = Account.objects.get(pk=1).balance
-                    self.assertEqual(balance, {"default": 7, "other": 0}[expected])
-                if warning:
-                    self.assertEqual([warning in it for it in log.output], [True])
-
-    @override_settings(DATABASE_ROUTERS=[OnlyAccounts()])
-    def test_the_same_name_on_another_server_needs_a_standby(self) -> None:
-        Account.objects.using("other").create(pk=1, balance=0)
-        elsewhere = {"NAME": connection.settings_dict["NAME"], "HOST": "elsewhere"}
-        for probe, expected in (("SELECT 0", 0), ("SELECT 1", 7), ("an error", 7)):
-            with (
-                self.subTest(probe),
-                mock.patch.dict(connections["other"].settings_dict, elsewhere),
-                mock.patch.dict(for_django.IS_STANDBY, sqlite=probe),
-                mock.patch.dict(for_django.STANDBYS),
+                contextlib.nullcontext() if expected else rejected,
                 client.transaction("a", connection),
             ):
-                self.assertEqual(Account.objects.get(pk=1).balance, expected)
-        if connection.vendor != "sqlite":  # the real query, on a primary
-            own = SimpleNamespace(settings_dict={**connection.settings_dict, **elsewhere})
-            self.assertFalse(for_django.has_same_name(connection, own))
+                balance = Account.objects.get(pk=1).balance
+                self.assertEqual(balance, {"default": 7, "other": 0}[expected])
 
     def test_a_router_may_pick_another_replica_each_time(self) -> None:
+        self.declare("default")
         picks = mock.Mock(side_effect=itertools.cycle(["default", "other"]))
         with (
             mock.patch.object(Replica, "db_for_read", picks),
@@ -153,13 +126,13 @@ class Committed(Cases, TransactionTestCase):
 
     def test_an_object_of_another_database_stays_there(self) -> None:
         account = Account.objects.using("other").create(pk=1, balance=0)
-        same = {"NAME": connection.settings_dict["NAME"]}  # as with shards
-        with mock.patch.dict(connections["other"].settings_dict, same):
-            with client.transaction("a", connection):
-                account.refresh_from_db()
+        self.declare(None)
+        with client.transaction("a", connection):
+            account.refresh_from_db()
         self.assertEqual(account.balance, 0)
 
     def test_a_write_to_another_database_is_refused(self) -> None:
+        self.declare(None)
         others = Account.objects.using("other")
         with client.transaction("a", connection):
             self.assertEqual(others.count(), 0)

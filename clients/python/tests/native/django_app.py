@@ -13,7 +13,7 @@ import uuid
 from typing import Any
 
 from tests.native._databases import address, database
-from tests.site import PATIENCE
+from tests.site import PATIENCE, program
 
 SETTINGS = """
 import pymysql
@@ -43,6 +43,7 @@ class DjangoTest(unittest.TestCase):
         files = {"__init__": "", "models": MODELS, "urls": URLS, "views": views}
         files["settings"] = f"{SETTINGS}{settings}DATABASES = {databases}\n{more}"
         files["tests"] = pathlib.Path(__file__).with_name("_django_cases.py").read_text()
+        files["test_atomic"] = pathlib.Path(__file__).with_name("_django_atomic.py").read_text()
         with tempfile.TemporaryDirectory() as folder:
             pathlib.Path(folder, "bank").mkdir()
             for name, text in files.items():
@@ -52,11 +53,25 @@ class DjangoTest(unittest.TestCase):
                 command, cwd=folder, capture_output=True, text=True, timeout=3 * PATIENCE
             )
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("Ran 14 tests", done.stderr)
+        self.assertIn("Ran 39 tests", done.stderr)
 
     def test_the_locks_are_in_a_test_database_that_is_dropped(self) -> None:
         given = {"password": "p@/ %?", "options": {"sslmode": "disable", "isolation_level": 3}}
         self.passes("postgresql", name=uuid.uuid4().hex, **given, **address("postgres"))
+
+    def test_the_variable_without_the_setting_fails_at_startup(self) -> None:
+        code = """if True:
+            import sys, django.conf
+            setting = dict(it.split("=") for it in sys.argv[1:])
+            django.conf.settings.configure(INSTALLED_APPS=["leasehold_client.django"], **setting)
+            django.setup()
+        """
+        env = {**os.environ, "LEASEHOLD_STORE": "redis://:secret@localhost"}
+        error = program(code, env=env).stderr
+        self.assertRegex(error, r'ImproperlyConfigured: .*os.environ\["LEASEHOLD_STORE"\]')
+        self.assertNotIn("secret", error)
+        self.assertEqual(program(code, "LEASEHOLD_STORE=default", env=env).stderr, "")
+        self.assertEqual(program(code, env={**env, "LEASEHOLD_STORE": ""}).stderr, "")
 
     def test_the_setting_may_be_a_url(self) -> None:
         with database("mysql") as name:

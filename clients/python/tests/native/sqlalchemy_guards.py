@@ -64,11 +64,28 @@ class SessionTest(Base):
         self.connection.commit()
         self.assertEqual(self.count(), 5)
 
-    def test_a_query_on_another_bind_logs_a_warning(self) -> None:
-        self.connection.bind_mapper(Counter, self.open().get_bind())
-        with self.assertLogs("leasehold") as log:
-            self.call(lambda held: held.connection.get(Counter, 1))
-        self.assertIn("replica", log.output[0])
+    def test_another_bind_must_be_declared(self) -> None:
+        primary, other = self.connection.get_bind(), sqlalchemy.create_engine("sqlite://")
+        self.addCleanup(other.dispose)
+        with other.begin() as link:
+            link.exec_driver_sql("CREATE TABLE counter AS SELECT 1 AS id, 99 AS n")
+
+        def read(**declared: Any) -> int:
+            self.connection.bind_mapper(Counter, other.execution_options(**declared))
+            return self.call(lambda held: held.connection.get(Counter, 1).n)
+
+        with self.fails(TransactionError, "other-database"):
+            read()
+        self.assertEqual(read(leasehold_replica_of=None), 99)
+        self.assertEqual(read(leasehold_replica_of=primary), 0)
+        self.assertEqual(self.connection.get(Counter, 1).n, 99)  # outside the transaction
+        self.connection.close()
+
+    def test_a_session_that_prefers_the_replica_uses_the_primary(self) -> None:
+        declared = {"leasehold_replica_of": self.connection.get_bind()}
+        replica = sqlalchemy.create_engine("sqlite://", execution_options=declared)
+        routing = type("Routing", (sqlalchemy.orm.Session,), {"get_bind": lambda *_, **__: replica})
+        self.assertEqual((self.call(connection=routing()), self.count()), (1, 1))
 
     def test_the_fixture_of_the_reference_rolls_back(self) -> None:
         page = (pathlib.Path(__file__).parents[2] / "REFERENCE.md").read_text("utf-8")

@@ -27,7 +27,8 @@ from tests.native._databases import address, connect, database
 from tests.site import PATIENCE, Gateway, Relay, in_thread, until
 
 KINDS = {
-    "postgres": "django psycopg2 async_psycopg_autocommit session async_maker",
+    "postgres": "django psycopg2 async_psycopg_autocommit session async_maker "
+    "asyncpg_autocommit asyncpg_pool asyncpg_maker",
     "mysql": "django pymysql",
     "mariadb": "pymysql_autocommit engine",
     "sqlite": "sqlite3 connection",
@@ -142,7 +143,7 @@ class Everywhere:
             if self.kind == "django":
                 self.call(lambda held: held.connection, connection).close()
 
-        is_pool = self.kind.endswith(("engine", "maker"))  # it has one connection
+        is_pool = self.kind.endswith(("engine", "maker", "pool"))  # it has one connection
         connections = [self.connection if is_pool else self.open() for _ in range(3)]
         if "async" in self.kind:
             done(asyncio.gather(*(greenlet_spawn(work, it) for it in connections)))
@@ -196,8 +197,9 @@ class Everywhere:
     def test_work_that_ends_its_transaction_is_no_success(self) -> None:
         def end(verb: str, held: Held) -> None:
             own = held.connection.connection if self.kind == "django" else held.connection
-            if verb == "commit" and not hasattr(own, "cursor"):  # SQLAlchemy would block it
-                query(own, "COMMIT")
+            # SQLAlchemy would block `commit`, and asyncpg has neither method.
+            if not hasattr(own, "cursor" if verb == "commit" else verb) or not hasattr(own, verb):
+                query(own, verb)
             else:
                 done(getattr(own, verb)())
 
@@ -246,6 +248,50 @@ class Everywhere:
             with self.fails(Conflict, "blocked"):
                 self.call(self.fail)
         self.assertEqual(self.call(), 1)
+
+
+class WithInnerCalls:
+    def test_an_inner_lock_is_kept_until_the_end(self) -> None:
+        def lock_twice(_: Held) -> None:
+            holds = []
+            for _ in range(2):
+                holds.append(done(acquire(inner)))
+                self.assertTrue(holds[-1].release())
+            self.assertEqual(holds[0].fence, holds[1].fence)
+            self.assertTrue(self.client.is_locked(inner))
+
+        inner = f"{self.key}/inner"
+        acquire = self.client.acquire_async if "async" in self.kind else self.client.acquire
+        self.call(lock_twice)
+        self.assertFalse(self.client.is_locked(inner))
+        with self.fails(leasehold.Lost), mock.patch.object(self, "client", client_of(False)):
+            acquire = self.client.acquire
+            self.call(adding_and(lambda it: (lock_twice(it), self.client.break_lock(inner))))
+
+    def test_an_inner_id_must_be_an_outside_effect(self) -> None:
+        run = functools.partial(self.client.run_idempotent, self.message)
+        with self.fails(TransactionError, "open"):
+            self.call(adding_and(lambda _: run(self.fail)))
+        with self.fails(ZeroDivisionError):
+            self.call(lambda _: run(lambda _: 1, outside_effect=True) / 0)
+        self.assertEqual(run(self.fail), 1)
+
+
+class AsyncpgTest(Base):
+    kind = "asyncpg_pool"
+
+    def test_a_transaction_in_the_work_is_a_savepoint(self) -> None:
+        def work(held: Held) -> None:
+            for end in ("rollback", "commit"):
+                done((savepoint := held.connection.transaction()).start())
+                add_one(held)
+                done(getattr(savepoint, end)())
+
+        connection = done(self.connection.acquire())
+        self.call(work, connection)
+        done(self.connection.release(connection))
+        with self.fails(ZeroDivisionError, count=1):
+            self.call(lambda held: work(held) or 1 / 0)
 
 
 class WithoutPool:
@@ -475,7 +521,8 @@ def load_tests(loader: unittest.TestLoader, tests: unittest.TestSuite, _: object
         for kind in kinds.split():
             parts = {
                 Everywhere: True,
-                WithoutPool: not kind.endswith(("engine", "maker")),
+                WithInnerCalls: server == "postgres",
+                WithoutPool: not kind.endswith(("engine", "maker", "pool")),
                 WithDeferredConstraints: server in ("postgres", "sqlite"),
                 WithServer: server != "sqlite",
                 WithAsyncio: "async" in kind and server != "sqlite",

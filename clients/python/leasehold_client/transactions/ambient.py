@@ -1,0 +1,295 @@
+"""Keeps locks and job runs until the surrounding transaction ends, because the next holder would
+otherwise read the data before the commit. That transaction is a fenced one, or one of Django's."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import sys
+from collections.abc import Callable
+from typing import Any
+
+from ..block_stack import caller, covers, open_blocks, shares_locks
+from ..drivers import run
+from ..errors import Error, Lost, Nested
+from ..logs import warn
+from ..process import this_process
+from ..steps import Steps, started
+from ..transport import HoldHandle, Transport
+from ..wishes import DEFAULT_WAIT, Fields, in_seconds
+from .adapter import dialect_named
+from .for_dbapi import driver_in_transaction
+
+#: The default `wait` inside a transaction, in seconds. A waiter keeps its row locks, which can
+#: cause a deadlock that neither the database nor the store can see.
+WAIT_IN_TRANSACTION = 30.0
+
+
+def django_connections() -> list[Any]:
+    """Returns this thread's Django connections, without importing Django or connecting."""
+    connections = getattr(sys.modules.get("django.db"), "connections", None)
+    if connections is None or not sys.modules["django.conf"].settings.configured:
+        return []
+    if sys.modules["django"].VERSION < (4, 1):
+        return list(connections.all())
+    return list(connections.all(initialized_only=True))
+
+
+def in_atomic_block(connection: Any) -> bool:
+    """Whether an `atomic` block is open, ignoring those that `TestCase` opens. Trying
+    `durable=True` is the only way to tell them apart."""
+    if not connection.in_atomic_block or not connection.commit_on_exit:
+        return bool(connection.in_atomic_block)
+    from django.db import transaction
+
+    try:
+        with transaction.atomic(connection.alias, savepoint=False, durable=True):
+            return False
+    except RuntimeError:
+        return True
+
+
+def in_django_transaction(connection: Any) -> bool:
+    if connection.connection is None or connection.closed_in_transaction:
+        return False
+    if connection.in_atomic_block:
+        return in_atomic_block(connection)
+    if connection.autocommit:
+        return False
+    if connection.vendor != "mysql":
+        dialect = connection.vendor.replace("postgresql", "postgres")
+        return bool(driver_in_transaction(dialect, connection.connection))
+    try:  # the driver cannot tell, but this statement fails inside a transaction
+        with contextlib.closing(connection.connection.cursor()) as cursor:
+            cursor.execute(dialect_named("mysql").probe[0].sql)
+    except connection.Database.Error:
+        return True
+    return False
+
+
+def open_transactions() -> list[TransactionWatch]:
+    """Returns the transactions that the calling thread or task is in."""
+    connections = filter(in_django_transaction, django_connections())
+    return [*fenced_watches(), *[watch_of(it) or DjangoWatch(it) for it in connections]]
+
+
+def fenced_watches() -> list[TransactionWatch]:
+    return [it._watch for owner, it, _ in open_blocks() if it._watch and owner() is caller()]
+
+
+def wait_in_seconds(wait: object) -> Any:
+    if wait is DEFAULT_WAIT:
+        return WAIT_IN_TRANSACTION if open_transactions() else None
+    return in_seconds("wait", wait)
+
+
+class KeptLock:
+    """A lock whose block has exited, and that is released when its transactions have ended."""
+
+    #: For `close`, the transaction counts as a running block.
+    _is_in_block, _runner = True, None
+    #: The later hold that uses the lock, which is then not released before that hold is.
+    loan: Loan | None = None
+    is_rolled_back = False
+
+    def __init__(self, transport: Transport, key: str, handle: HoldHandle, fields: Fields) -> None:
+        self._transport, self.key, self._handle, self.fields = transport, key, handle, fields
+        self.process = this_process()
+        #: For each open transaction, the savepoints that enclosed the block.
+        self.savepoints: dict[TransactionWatch, list[str | None]] = {}
+        self.on_release: list[Callable[[], object]] = []
+
+    def keep(self, transactions: list[TransactionWatch]) -> None:
+        self.process.keep(self)
+        for watch in transactions:
+            self.savepoints.setdefault(watch, watch.savepoints())
+            watch.locks[self] = None
+
+    def serves(self, fields: Fields | None) -> bool:
+        """Whether a new request with these fields can use this lock."""
+        return fields is not None and "adopted" not in self.fields and covers(self.fields, fields)
+
+    def _recall(self) -> None:
+        """Does nothing, because the lock is checked before the commit."""
+
+    def _release(self) -> Steps[bool]:
+        self.process.holds.pop(self._handle, None)
+        try:
+            return (yield from self._finish())
+        finally:
+            while self.on_release:
+                self.on_release.pop()()
+
+    def _finish(self) -> Steps[bool]:
+        return self._handle.release()
+
+
+class KeptRun(KeptLock):
+    """A job run whose work has returned. It succeeds only if its transactions commit."""
+
+    def serves(self, fields: Fields | None) -> bool:
+        return False
+
+    def _finish(self) -> Steps[bool]:
+        if self.savepoints:  # the program is exiting
+            return (yield from self._handle.release())
+        reason = "its transaction did not commit" if self.is_rolled_back else None
+        try:
+            yield from self._handle.end(reason is None, None, reason)
+        except Error as error:  # raising it would make a commit look like a failure
+            warn("the outcome of job %r was not recorded, so it may run again: %s", self.key, error)
+        return True
+
+
+class Loan:
+    """The `HoldHandle` of a hold that uses a kept lock."""
+
+    _must_release = False
+
+    def __init__(self, kept: KeptLock) -> None:
+        self.kept, kept.loan = kept, self
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.kept._handle, name)
+
+    def release(self) -> Steps[bool]:
+        if self.kept.loan is self:
+            self.kept.loan = None
+            self._must_release = not self.kept.savepoints
+        if self._must_release:
+            return (yield from self.kept._release())
+        return self.kept._handle.remaining() > 0.0
+
+
+class TransactionWatch:
+    """The locks that one transaction keeps."""
+
+    def __init__(self) -> None:
+        #: An ordered set.
+        self.locks: dict[KeptLock, None] = {}
+
+    def savepoints(self) -> list[str | None]:
+        return []
+
+    def check(self) -> None:
+        """Raises Lost if another holder may have read the data that is about to be committed."""
+        for kept in self.locks:
+            if kept.process is this_process() and kept._handle.remaining() <= 0.0:
+                raise Lost(
+                    f"the lock on {kept.key!r} was lost before the end of its transaction, which "
+                    "was therefore not committed. Retry the transaction."
+                )
+
+    def end(self, is_committed: bool) -> Steps[None]:
+        locks, self.locks = self.locks, {}
+        for kept in locks:
+            kept.is_rolled_back |= not is_committed
+            del kept.savepoints[self]
+        ended = [it for it in locks if not it.savepoints and it.loan is None]
+        for releasing in [started(it._release()) for it in ended if it.process is this_process()]:
+            with contextlib.suppress(Error):  # it would make a commit look like a failure
+                yield from releasing
+
+
+class DjangoWatch(TransactionWatch):
+    """Follows a connection's transactions by wrapping its methods. Django has no hook for a
+    rollback, and an `on_commit` hook runs after earlier ones that may fail or wait for the lock."""
+
+    def __init__(self, connection: Any) -> None:
+        super().__init__()
+        self._connection, connection._leasehold_watch = connection, self
+        for name in ("commit", "rollback", "close", "savepoint_commit", "savepoint_rollback"):
+            method = getattr(connection, name)
+            setattr(connection, name, functools.partial(getattr(self, f"_{name}"), method))
+
+    def savepoints(self) -> list[str | None]:
+        return list(self._connection.savepoint_ids)
+
+    def _commit(self, commit: Callable[[], None]) -> None:
+        if not self.locks or self._connection.in_atomic_block:  # where Django rejects the call
+            return commit()
+        try:
+            self.check()
+        except Lost:
+            self._connection.rollback()
+            raise
+        is_committed = False
+        try:
+            commit()
+            is_committed = True
+        finally:
+            run(self.end(is_committed))
+
+    def _rollback(self, rollback: Callable[[], None]) -> None:
+        try:
+            rollback()
+        finally:
+            if not self._connection.in_atomic_block:
+                run(self.end(False))
+
+    def _close(self, close: Callable[[], None]) -> None:
+        try:
+            close()
+        finally:
+            if self._connection.connection is None or self._connection.closed_in_transaction:
+                run(self.end(False))
+
+    def _savepoint_commit(self, commit: Callable[[str], None], sid: str) -> None:
+        commit(sid)
+        self.end_in_test()
+
+    def _savepoint_rollback(self, rollback: Callable[[str], None], sid: str) -> None:
+        for kept in self.locks:
+            kept.is_rolled_back |= sid in kept.savepoints[self]
+        rollback(sid)
+        self.end_in_test()
+
+    def end_in_test(self) -> None:
+        """In a `TestCase`, the application's outermost `atomic` block is only a savepoint."""
+        if self.locks and self._connection.in_atomic_block:
+            if not in_atomic_block(self._connection):
+                run(self.end(True))
+
+
+def watch_of(connection: Any) -> DjangoWatch | None:
+    return getattr(connection, "_leasehold_watch", None)
+
+
+def keep_lock(
+    watches: list[TransactionWatch], transport: Transport, key: str, handle: Any, fields: Fields
+) -> KeptLock:
+    kept = handle.kept if isinstance(handle, Loan) else KeptLock(transport, key, handle, fields)
+    kept.keep(watches)
+    kept.loan = None
+    return kept
+
+
+def kept_locks(transport: Transport) -> list[KeptLock]:
+    """Returns the locks in this store that the caller's transactions keep, and no hold uses."""
+    locks = {it: None for watch in fenced_watches() for it in watch.locks}
+    for watch in filter(None, map(watch_of, django_connections())):
+        watch.end_in_test()  # an `atomic` block without a savepoint exits unnoticed
+        locks.update(watch.locks)
+    return [
+        it
+        for it in locks
+        if it.loan is None
+        and it.process is this_process()
+        and shares_locks(it._transport, transport)
+        and it._handle.remaining() > 0.0
+    ]
+
+
+def kept_lock(transport: Transport, key: str, fields: Fields | None) -> KeptLock | None:
+    """Returns the kept lock that a request can use. Raises Nested if the request would wait for it
+    instead. `fields` is None if the request is not for a plain lock."""
+    locks = [it for it in kept_locks(transport) if it.key == key]
+    if usable := next((it for it in locks if it.serves(fields)), None):
+        return usable
+    if locks and not (fields and (fields.get("slots") or fields.get("stored_slots"))):
+        raise Nested(
+            f"the key {key!r} stays locked until the surrounding transaction ends, and this call "
+            "cannot share that lock. Move it outside the transaction, or use the same options in "
+            "both calls. If the earlier lock guards no rows, pass `until_commit=False` to it."
+        )
+    return None
