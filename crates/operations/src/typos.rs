@@ -7,7 +7,7 @@ use leasehold_system::folders::canonical_variable;
 
 /// The settings in the configuration file. Each has an environment variable with the same name in
 /// uppercase, after [`PREFIX`].
-pub(crate) const SETTINGS: [&str; 13] = [
+pub(crate) const SETTINGS: [&str; 12] = [
     "store",
     "ttl",
     "grace",
@@ -24,7 +24,7 @@ pub(crate) const SETTINGS: [&str; 13] = [
 const PREFIX: &str = "leasehold";
 
 /// The other environment variables that the CLI reads or sets.
-const OTHERS: [&str; 14] = [
+const OTHERS: [&str; 15] = [
     "config",
     "access_token",
     "token",

@@ -8,7 +8,7 @@ fn quota(rate: &str, burst: u32) -> Quota {
     Quota::new(rate.parse().unwrap(), burst).unwrap()
 }
 
-fn at(meter: Meter, nanos: u64) -> Meter {
+fn at(meter: &Meter, nanos: u64) -> Meter {
     meter.drained_to(nanos)
 }
 
@@ -25,15 +25,15 @@ fn a_burst_and_then_the_rate() {
     assert_eq!(refused.retry_after, Duration::from_millis(100));
     assert_eq!(refused.reset_after, Duration::from_millis(300));
     // The next permit is available exactly on time, and not a nanosecond earlier.
-    assert_eq!(at(meter, 7 + SECOND / 10 - 1).available(), 0);
-    let mut later = at(meter, 7 + SECOND / 10);
+    assert_eq!(at(&meter, 7 + SECOND / 10 - 1).available(), 0);
+    let mut later = at(&meter, 7 + SECOND / 10);
     assert_eq!(later.available(), 1);
     assert!(later.take(1).allowed && !later.take(1).allowed);
     // A request for too many permits takes none.
-    let mut some = at(meter, 7 + SECOND / 5);
+    let mut some = at(&meter, 7 + SECOND / 5);
     assert!(!some.take(3).allowed);
     assert_eq!(some.available(), 2);
-    assert_eq!(at(meter, 8 * SECOND).available(), 3, "never more than the burst");
+    assert_eq!(at(&meter, 8 * SECOND).available(), 3, "never more than the burst");
 }
 
 /// A decision must not both allow the call and tell it to wait.
@@ -52,7 +52,7 @@ fn nothing_drifts_over_years() {
     // 7 per 11 ns has no exact decimal fraction.
     let mut meter = Meter::new(quota("7/11us", 7), 0);
     for round in 0..1_000_000_u64 {
-        meter = at(meter, round * 11_000);
+        meter = at(&meter, round * 11_000);
         assert_eq!(meter.available(), 7, "round {round}");
         assert!(meter.take(7).allowed);
         assert_eq!(meter.reset_after(), Duration::from_micros(11));

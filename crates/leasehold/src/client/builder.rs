@@ -276,25 +276,7 @@ impl ClientBuilder {
             .map_err(|error| invalid(error.to_string()))?;
         check_demand(&store, self.url.as_deref(), self.demand, self.detached, ttl)?;
         store.guarantees().admit(ttl).map_err(|error| error.at(&store))?;
-        if let Some(max_hold) = self.max_hold.filter(|max_hold| *max_hold <= timing.grace()) {
-            let grace = timing.grace();
-            return Err(invalid(format!(
-                "a maximum hold time of {} leaves no time for work, because the stop signal comes \
-                 {} earlier. Use a longer maximum, a shorter grace period, or (if no grace period \
-                 is set) a shorter TTL",
-                exact(max_hold),
-                exact(grace)
-            )));
-        }
-        if self.linger >= ttl {
-            return Err(invalid(format!(
-                "a linger of {} must be shorter than the TTL of {}, or a released lock would \
-                 block others for longer than a crashed holder. A few milliseconds are usually \
-                 enough",
-                exact(self.linger),
-                exact(ttl)
-            )));
-        }
+        self.check_durations(&timing).map_err(invalid)?;
         let is_inner = self.owner.is_none() && !outer_holder().is_empty();
         let owner = self.owner.unwrap_or_else(this_process);
         let owner =
@@ -343,6 +325,30 @@ impl ClientBuilder {
         let own = writing.map(|handles| Recorder::new(Arc::clone(&store), &handles, scope));
         let (hot_keys, recorder) = (Arc::default(), own.or(self.recorder));
         Ok(Client { store, handles, ended, limiters, hot_keys, recorder, operator: None })
+    }
+
+    fn check_durations(&self, timing: &Timing) -> Result<(), String> {
+        let ttl = timing.ttl();
+        if let Some(max_hold) = self.max_hold.filter(|max_hold| *max_hold <= timing.grace()) {
+            let grace = timing.grace();
+            return Err(format!(
+                "a maximum hold time of {} leaves no time for work, because the stop signal comes \
+                 {} earlier. Use a longer maximum, a shorter grace period, or (if no grace period \
+                 is set) a shorter TTL",
+                exact(max_hold),
+                exact(grace)
+            ));
+        }
+        if self.linger >= ttl {
+            return Err(format!(
+                "a linger of {} must be shorter than the TTL of {}, or a released lock would \
+                 block others for longer than a crashed holder. A few milliseconds are usually \
+                 enough",
+                exact(self.linger),
+                exact(ttl)
+            ));
+        }
+        Ok(())
     }
 
     fn chosen_store(&self) -> Result<Arc<dyn Store>> {

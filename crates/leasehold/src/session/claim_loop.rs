@@ -78,19 +78,12 @@ pub(crate) async fn drive_claims<C: Claimant>(
             continue;
         }
         let mut after = event.map(|event| course.after(event));
-        if let Ok(ControlFlow::Break(End::Held(_))) = &after
-            && !claimant.handle().shared.gate.covers(acknowledged)
-        {
-            match Box::pin(confirm_open(claimant.handle(), acknowledged)).await {
+        if let Ok(ControlFlow::Break(End::Held(_))) = &after {
+            match accept_grant(claimant, acknowledged).await {
                 Ok(true) => {}
                 Ok(false) => after = Ok(ControlFlow::Continue(ClaimStep::Ask)),
                 Err(error) => after = Err(error),
             }
-        }
-        if let Ok(ControlFlow::Break(End::Held(_))) = &after
-            && let Err(error) = claimant.restore_lease().await
-        {
-            after = Err(error);
         }
         step = match after {
             Ok(ControlFlow::Break(end)) => break end,
@@ -119,6 +112,16 @@ pub(crate) async fn drive_claims<C: Claimant>(
         claimant.handle().check_quarantine(C::ATTEMPT, ahead)?;
     }
     Ok(end)
+}
+
+/// Returns `false` if the grant must be requested again.
+async fn accept_grant(claimant: &mut impl Claimant, acknowledged: Moment) -> Result<bool> {
+    if !claimant.handle().shared.gate.covers(acknowledged)
+        && !Box::pin(confirm_open(claimant.handle(), acknowledged)).await?
+    {
+        return Ok(false);
+    }
+    claimant.restore_lease().await.map(|()| true)
 }
 
 /// Fails if a move has closed the store. Returns `false` if finding out took so long that the grant

@@ -492,7 +492,7 @@ mod tests {
             ..WatchResponse::default()
         };
         for (id, begins) in ids(1).into_iter().zip(begins) {
-            assert!(task.handle_response(message(id, begins, true, Vec::new())).is_none());
+            assert!(task.handle_response(message(id, begins, true, Vec::new()), false).is_none());
         }
         for revision in events {
             let key = about.as_bytes().to_vec();
@@ -500,7 +500,9 @@ mod tests {
             let event = KeyEvent { kind: EventKind::Delete.into(), kv: Some(kv), prev_kv: None };
             for id in ids(1) {
                 let events = vec![event.clone()];
-                assert!(task.handle_response(message(id, *revision, false, events)).is_none());
+                assert!(
+                    task.handle_response(message(id, *revision, false, events), false).is_none()
+                );
             }
         }
         drop(task);

@@ -193,10 +193,10 @@ async fn every_kind_of_request_succeeds_on_a_new_or_flushed_server() {
             0 => drop(mutex.try_lock().await.unwrap().unwrap().release().await),
             1 => drop(mutex.lock_within(Duration::from_secs(1)).await.unwrap().release().await),
             2 => {
-                assert!(matches!(client.try_claim(&mutex).await, Ok(leasehold::Claimed::Held(..))))
+                assert!(matches!(client.try_claim(&mutex).await, Ok(leasehold::Claimed::Held(..))));
             }
             3 => {
-                drop(client.freeze("f", "al", "a reason", Duration::from_hours(48)).await.unwrap())
+                drop(client.freeze("f", "al", "a reason", Duration::from_hours(48)).await.unwrap());
             }
             4 => assert_eq!(client.store().inspect(mutex.key()).await.unwrap().quarantine, None),
             _ => {

@@ -21,12 +21,12 @@ async fn whatever_is_confirmed_during_a_failover_survives_it() {
     servers.until_promoted(1);
     let (id, mutex) = (client.idempotency_key("id").unwrap(), client.mutex("detached").unwrap());
     let freeze = |key| client.freeze(key, "al", "a reason", Duration::from_hours(1));
-    let (paid, claimed, frozen, queued) = soon(futures::future::join4(
+    let (paid, claimed, frozen, queued) = soon(Box::pin(futures::future::join4(
         id.run(async |_| Ok::<_, leasehold::Error>("paid".to_owned())),
         client.claim(&mutex, None, std::future::pending()),
         freeze("free"),
         freeze("busy"),
-    ))
+    )))
     .await;
     assert_eq!(paid.unwrap(), "paid");
     assert!(matches!(claimed, Ok(Claimed::Held(..))), "{claimed:?}");

@@ -60,43 +60,7 @@ pub(super) fn classify(
             unavailable("the server could not complete the login").because(message.clone())
         }
         Kind::Authentication { message, .. } => login_rejected(message),
-        Kind::Command(server_error) => match server_error.code {
-            11 | 18 => login_rejected(&server_error.message),
-            ATLAS_ERROR if server_error.message.contains("bad auth") => {
-                login_rejected(&server_error.message)
-            }
-            ATLAS_ERROR if server_error.message.contains("quota") => {
-                Failure::new(ErrorKind::Full, "the cluster has reached its Atlas quota")
-                    .because(server_error.message.clone())
-            }
-            // Omit the message, which echoes the command and with it the holds' secret tokens.
-            13 | ATLAS_ERROR => Failure::new(ErrorKind::Denied, permission_advice(config)),
-            10107 | 13435 | 13436 => unavailable(
-                "the server is not a primary. Remove `directConnection`, or wait for the election",
-            ),
-            // MongoDB's own rate limit, and Cosmos DB's.
-            462 | 16500 => {
-                let detail =
-                    format!("the server is throttling requests ({})", server_error.message);
-                throttled(after_sending(Failure::new(ErrorKind::Unavailable, detail)), None)
-            }
-            50 => after_sending(unavailable(
-                "the request took longer than `timeout`. A majority of members may be down, or a \
-                 transaction or `fsyncLock` may be blocking the document. See `db.currentOp()`",
-            )),
-            14031 => after_sending(Failure::new(ErrorKind::Full, "the server has no space left")),
-            code if PERMANENT_ERROR_CODES.contains(&code)
-                || names_missing_feature(&server_error.message) =>
-            {
-                let detail = "the server rejected a command that leasehold needs. If it only \
-                              emulates MongoDB, like FerretDB, use MongoDB or a different store";
-                after_sending(Failure::new(ErrorKind::Unsupported, detail))
-                    .because(server_error.message.clone())
-            }
-            _ => after_sending(
-                unavailable("the server failed").because(server_error.message.clone()),
-            ),
-        },
+        Kind::Command(server_error) => classify_rejection(server_error, after_sending, config),
         Kind::DnsResolve { message, .. } => {
             unavailable("the DNS lookup returned no servers. Check the host name")
                 .because(message.clone())
@@ -112,6 +76,48 @@ pub(super) fn classify(
         }
         Kind::ConnectionPoolCleared { .. } => after_sending(unavailable("the connection failed")),
         other => after_sending(unavailable("the request failed").because(other.to_string())),
+    }
+}
+
+fn classify_rejection(
+    server_error: &mongodb::error::CommandError,
+    after_sending: impl Fn(Failure) -> Failure,
+    config: &Config,
+) -> Failure {
+    let unavailable = |detail| Failure::new(ErrorKind::Unavailable, detail);
+    match server_error.code {
+        11 | 18 => login_rejected(&server_error.message),
+        ATLAS_ERROR if server_error.message.contains("bad auth") => {
+            login_rejected(&server_error.message)
+        }
+        ATLAS_ERROR if server_error.message.contains("quota") => {
+            Failure::new(ErrorKind::Full, "the cluster has reached its Atlas quota")
+                .because(server_error.message.clone())
+        }
+        // Omit the message, which echoes the command and with it the holds' secret tokens.
+        13 | ATLAS_ERROR => Failure::new(ErrorKind::Denied, permission_advice(config)),
+        10107 | 13435 | 13436 => unavailable(
+            "the server is not a primary. Remove `directConnection`, or wait for the election",
+        ),
+        // MongoDB's own rate limit, and Cosmos DB's.
+        462 | 16500 => {
+            let detail = format!("the server is throttling requests ({})", server_error.message);
+            throttled(after_sending(Failure::new(ErrorKind::Unavailable, detail)), None)
+        }
+        50 => after_sending(unavailable(
+            "the request took longer than `timeout`. A majority of members may be down, or a \
+                 transaction or `fsyncLock` may be blocking the document. See `db.currentOp()`",
+        )),
+        14031 => after_sending(Failure::new(ErrorKind::Full, "the server has no space left")),
+        code if PERMANENT_ERROR_CODES.contains(&code)
+            || names_missing_feature(&server_error.message) =>
+        {
+            let detail = "the server rejected a command that leasehold needs. If it only \
+                              emulates MongoDB, like FerretDB, use MongoDB or a different store";
+            after_sending(Failure::new(ErrorKind::Unsupported, detail))
+                .because(server_error.message.clone())
+        }
+        _ => after_sending(unavailable("the server failed").because(server_error.message.clone())),
     }
 }
 

@@ -207,9 +207,10 @@ impl SearchOwner for Connection {
 mod tests {
     use leasehold_testbed::{Memory, Redis};
 
-    use super::super::route::{Confirm, Route};
+    use super::super::route::Route;
     use super::super::scripts;
     use super::*;
+    use crate::confirm::Confirm;
     use crate::inbox::Inbox;
 
     /// Both servers are in quarantine. Mistaking the second for the first would report all of this

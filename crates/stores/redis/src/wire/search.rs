@@ -165,21 +165,20 @@ impl Search {
         }
     }
 
-    async fn attempt(&self, connection: &Weak<dyn SearchOwner>) -> Result<Arc<Live>, Failure> {
-        let response_timeout = self.response_timeout().min(self.config.timeout / 2);
-        let number = self.next_number.fetch_add(1, Ordering::Relaxed);
+    /// Returns where to connect. With Sentinel, also returns the primary's epoch and the sentinels.
+    async fn locate(&self) -> Result<(Config, u64, Option<Arc<SentinelWatch>>), Failure> {
         let mut config = self.config.clone();
-        let sentinels = match &self.config.place {
-            Location::Sentinels(each) => {
-                Some(SentinelWatch::new(each, response_timeout, Arc::clone(&self.epoch)))
-            }
-            _ => None,
-        };
-        let mut epoch = 0;
-        if let Some(sentinels) = &sentinels {
-            let primary = self.primary(sentinels).await?;
-            (config.place, epoch) = (Location::Primary(primary.address), primary.epoch);
-        }
+        let Location::Sentinels(each) = &self.config.place else { return Ok((config, 0, None)) };
+        let response_timeout = self.response_timeout().min(self.config.timeout / 2);
+        let sentinels = SentinelWatch::new(each, response_timeout, Arc::clone(&self.epoch));
+        let primary = self.primary(&sentinels).await?;
+        config.place = Location::Primary(primary.address);
+        Ok((config, primary.epoch, Some(sentinels)))
+    }
+
+    async fn attempt(&self, connection: &Weak<dyn SearchOwner>) -> Result<Arc<Live>, Failure> {
+        let number = self.next_number.fetch_add(1, Ordering::Relaxed);
+        let (config, epoch, sentinels) = self.locate().await?;
         let channels: Vec<String> = self.inbox.channels().into_iter().collect();
         let subscribed = Arc::new(Mutex::new(HashSet::new()));
         let closed = Arc::new(AtomicBool::new(false));

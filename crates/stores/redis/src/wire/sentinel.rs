@@ -145,7 +145,7 @@ impl SentinelWatch {
             *cached = Some(wire);
             reported
         };
-        let reported = within(self.response_timeout, querying).await;
+        let reported = within(self.response_timeout, Box::pin(querying)).await;
         sentinel.is_unreachable.store(reported.is_err(), Ordering::Relaxed);
         reported
     }

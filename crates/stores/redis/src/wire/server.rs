@@ -222,13 +222,12 @@ impl Wire {
         } else {
             self.send_optional(cmd("EVAL").arg(SETTINGS).arg(0).take()).await?
         };
-        let sections = match scripted {
-            Some(all) => vec![Some(all)],
+        let sections = if scripted.is_some() {
+            vec![scripted]
+        } else {
             // Some managed services allow `INFO`, but not in a script.
-            None => {
-                let read = |section| self.send_optional(cmd("INFO").arg(section).take());
-                try_join_all(["memory", "persistence", "replication"].map(read)).await?
-            }
+            let read = |section| self.send_optional(cmd("INFO").arg(section).take());
+            try_join_all(["memory", "persistence", "replication"].map(read)).await?
         };
         let info = sections.into_iter().flatten().map(decode::<String>);
         let mut settings = Settings::new(info.collect::<Result<_, _>>()?);

@@ -174,7 +174,7 @@ impl Sweeper {
             match keys::beside_as("record", member) {
                 Some(key) => records.extend(keys::record_and_index(&key)),
                 None => {
-                    locks.extend(std::str::from_utf8(member).ok().and_then(|it| Key::new(it).ok()))
+                    locks.extend(std::str::from_utf8(member).ok().and_then(|it| Key::new(it).ok()));
                 }
             }
         }
