@@ -69,8 +69,8 @@ public final class Schedule {
     }
 
     /**
-     * Returns a cron schedule in the zone that the expression sets with {@code CRON_TZ=}. Without one, a job fails if the
-     * host's zone would give other times than UTC.
+     * Returns a cron schedule in the zone that the expression sets with {@code CRON_TZ=}. Without one, a job fails if
+     * the host's zone would give other times than UTC.
      */
     public static Schedule cron(String expression) {
         return new Schedule(Fields.NONE.with("cron", expression));
