@@ -37,7 +37,15 @@ from .shapes import Decision, decision_of
 from .steps import Cancel, Pending, Steps, Wait, raise_if, running_task, started
 from .system import now, process_id
 from .telemetry.spans import traced
-from .transactions.ambient import KeptLock, KeptRun, Loan, kept_lock, kept_locks, wait_in_seconds
+from .transactions.ambient import (
+    KeptLock,
+    KeptRun,
+    Loan,
+    kept_lock,
+    kept_locks,
+    reject_old_snapshot,
+    wait_in_seconds,
+)
 from .transport import MAX_ENCLOSING_HOLDS, LockRequest, RateRequest, Terms, Transport
 from .wishes import (
     DEFAULT_TTL,
@@ -224,6 +232,8 @@ class Calls:
         if kept := kept_lock(transport, key, None if detached else fields):
             claim = borrow(transport, kept)
         else:
+            if until_commit:
+                reject_old_snapshot([key])
             claim = traced(key, transport.acquire(key, request, terms, seconds))
         held = Held(transport, key, (yield from claim))
         held._is_detached, held._fields, held._until_commit = detached, fields, until_commit
@@ -259,6 +269,8 @@ class Calls:
         kept = {key: it for key in named if (it := kept_lock(transport, key, request.fields))}
         handles: dict[str, Any] = {}
         if rest := [it for it in named if it not in kept]:
+            if until_commit:
+                reject_old_snapshot(rest)
             granted = yield from traced(rest, transport.acquire_all(rest, request, terms, wait))
             handles = {key: granted[at] for at, key in enumerate(rest)}
         else:
@@ -282,6 +294,8 @@ class Calls:
         if kept and not terms.detached:
             handle = yield from borrow(transport, kept[0])
         else:
+            if until_commit:
+                reject_old_snapshot(named)
             handle = yield from traced(named, transport.acquire_any(named, fields, terms, wait))
         held = Held(transport, handle.key, handle)
         held._is_detached, held._fields, held._until_commit = terms.detached, fields, until_commit

@@ -34,8 +34,11 @@ class KeptLocks {
   /** @type {Map<AbortController, string[]>} The calls that wait in the store, with their keys. */
   #waits = new Map();
   #isOpen = true;
-  /** Whether the work may read from a snapshot that is older than a new lock, and overwrite later commits. */
-  readsSnapshot = false;
+  /**
+   * On MySQL, whether the work may read from a snapshot that is older than a new lock, and overwrite later commits.
+   * @type {(() => Promise<boolean>) | undefined}
+   */
+  readsSnapshot;
 
   /** Whether a kept lock was lost, in which case the transaction must not commit. */
   get isLost() {
@@ -54,7 +57,7 @@ class KeptLocks {
    */
   async take(request) {
     const { store, keys, isPool, options, acquire } = request;
-    if (this.readsSnapshot) {
+    if (this.readsSnapshot && this.#isOpen && await this.readsSnapshot()) {
       throw new TypeError(`cannot lock ${keys.join(", ")} inside a MySQL transaction, which may read data from before the lock. ` +
         "Pass all keys to the outer call, as in `transaction([a, b], …)`. If this lock guards no rows, pass `untilCommit: false`.");
     }

@@ -128,6 +128,12 @@ class Statements {
     if (found.problem !== "open") throw found;
   }
 
+  /** Whether a MySQL session uses REPEATABLE READ. Older MariaDB has the second name. @param {Session} session */
+  async readsSnapshot(session) {
+    const sql = "SHOW SESSION VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation') AND Value <> 'REPEATABLE-READ'";
+    return !firstValue(await session.run(sql, [])).endsWith("_isolation");
+  }
+
   /**
    * Detects a pool by sending two statements at once, since sequential ones may share a connection.
    * This runs inside the transaction, because outside it a proxy such as PgBouncer acts like a

@@ -260,7 +260,10 @@ class TransactionCall {
     this.#mayBeCommitted = false;
     if (held.remaining() <= 0) throw statements.problem("lost");
     held.connection = scope.connection;
-    held._kept.readsSnapshot = this.#database.dialect.name === "mysql";
+    if (this.#database.dialect.name === "mysql") {
+      // An ORM can set the isolation level for one transaction, which the session's variables do not show.
+      held._kept.readsSnapshot = async () => this.#database.isOrm || statements.readsSnapshot(scope);
+    }
     pools.set(held, this.#database.pool);
     let result;
     try {

@@ -138,6 +138,11 @@ each(/(mysql|mariadb) pool/, "a lock that is newer than the snapshot is rejected
   await client.transaction("outer", db, depositAnd(() => client.withLock("k", () => {}, { untilCommit: false })));
 });
 
+each(/(mysql|mariadb) pool/, "the work may lock under READ COMMITTED", 1, async ({ db }) => {
+  await rows(db, "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
+  await client.transaction("outer", db, (held) => client.withLock("k", () => deposit(held)));
+});
+
 each(/pg pool/, "the work can take a kept lock again", 5, async ({ db }) => {
   await client.transaction("outer", db, async (held) => {
     const locked = (options) => client.withLock("k", () => deposit(held), options);

@@ -11,7 +11,7 @@ from typing import Any
 
 from ..block_stack import caller, covers, open_blocks, shares_locks
 from ..drivers import run
-from ..errors import Error, Lost, Nested
+from ..errors import Error, Lost, Nested, TransactionError
 from ..logs import warn
 from ..process import this_process
 from ..steps import Steps, started
@@ -23,6 +23,11 @@ from .for_dbapi import driver_in_transaction
 #: The default `wait` inside a transaction, in seconds. A waiter keeps its row locks, which can
 #: cause a deadlock that neither the database nor the store can see.
 WAIT_IN_TRANSACTION = 30.0
+#: Returns a row unless a MySQL session reads from a snapshot. Older MariaDB has the second name.
+FRESH_READS_SQL = (
+    "SHOW SESSION VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation') "
+    "AND Value <> 'REPEATABLE-READ'"
+)
 
 
 def django_connections() -> list[Any]:
@@ -35,36 +40,57 @@ def django_connections() -> list[Any]:
     return list(connections.all(initialized_only=True))
 
 
-def in_atomic_block(connection: Any) -> bool:
-    """Whether an `atomic` block is open, ignoring those that `TestCase` opens. Trying
-    `durable=True` is the only way to tell them apart."""
-    if not connection.in_atomic_block or not connection.commit_on_exit:
-        return bool(connection.in_atomic_block)
+def has_test_cases() -> bool:
+    return "django.test" in sys.modules
+
+
+def in_any_atomic_block(connection: Any) -> bool:
+    from django.db import transaction
+
+    try:
+        transaction.get_rollback(connection.alias)
+    except transaction.TransactionManagementError:
+        return False
+    return True
+
+
+def only_in_test_case(connection: Any) -> bool:
+    """Whether `TestCase` opened the innermost `atomic` block, which only `durable=True` reveals."""
+    # With autocommit off, trying it while the outermost block exits would break that block.
+    if not (has_test_cases() and in_any_atomic_block(connection) and connection.commit_on_exit):
+        return False
     from django.db import transaction
 
     try:
         with transaction.atomic(connection.alias, savepoint=False, durable=True):
-            return False
+            return True
     except RuntimeError:
+        return False
+
+
+def mysql_has_begun(connection: Any) -> bool:
+    """Whether the transaction has used a table. The driver cannot tell, but this then fails."""
+    try:
+        with contextlib.closing(connection.connection.cursor()) as cursor:
+            cursor.execute(dialect_named("mysql").probe[0].sql)
+    except Exception:  # the drivers share no base class
         return True
+    return False
 
 
 def in_django_transaction(connection: Any) -> bool:
     if connection.connection is None or connection.closed_in_transaction:
         return False
-    if connection.in_atomic_block:
-        return in_atomic_block(connection)
-    if connection.autocommit:
+    from django.db import transaction
+
+    if transaction.get_autocommit(connection.alias):  # it is off inside `atomic`
         return False
-    if connection.vendor != "mysql":
-        dialect = connection.vendor.replace("postgresql", "postgres")
-        return bool(driver_in_transaction(dialect, connection.connection))
-    try:  # the driver cannot tell, but this statement fails inside a transaction
-        with contextlib.closing(connection.connection.cursor()) as cursor:
-            cursor.execute(dialect_named("mysql").probe[0].sql)
-    except connection.Database.Error:
-        return True
-    return False
+    if in_any_atomic_block(connection):
+        return not only_in_test_case(connection)
+    if connection.vendor == "mysql":
+        return mysql_has_begun(connection)
+    dialect = connection.vendor.replace("postgresql", "postgres")
+    return bool(driver_in_transaction(dialect, connection.connection))
 
 
 def open_transactions() -> list[TransactionWatch]:
@@ -75,6 +101,21 @@ def open_transactions() -> list[TransactionWatch]:
 
 def fenced_watches() -> list[TransactionWatch]:
     return [it._watch for owner, it, _ in open_blocks() if it._watch and owner() is caller()]
+
+
+def reject_old_snapshot(keys: list[str]) -> None:
+    """Under REPEATABLE READ, MySQL would silently overwrite what the previous holder committed
+    after the snapshot. PostgreSQL rejects such a write."""
+    if any(it.may_have_snapshot() for it in open_transactions()):
+        error = TransactionError(
+            f"did not lock {', '.join(map(repr, keys))}, because this MySQL transaction may read "
+            "data from before the lock, which would lose updates. Lock all keys before its first "
+            "query, as in `with client.lock_all([a, b]), atomic():` or "
+            "`client.transaction([a, b], connection)`, or use the isolation level READ COMMITTED. "
+            "If the lock guards no rows, pass `until_commit=False`."
+        )
+        error.problem = "open"
+        raise error
 
 
 def wait_in_seconds(wait: object) -> Any:
@@ -164,12 +205,18 @@ class Loan:
 class TransactionWatch:
     """The locks that one transaction keeps."""
 
+    #: Whether this is a fenced transaction on MySQL with REPEATABLE READ.
+    reads_snapshot = False
+
     def __init__(self) -> None:
         #: An ordered set.
         self.locks: dict[KeptLock, None] = {}
 
     def savepoints(self) -> list[str | None]:
         return []
+
+    def may_have_snapshot(self) -> bool:
+        return self.reads_snapshot
 
     def check(self) -> None:
         """Raises Lost if another holder may have read the data that is about to be committed."""
@@ -193,20 +240,35 @@ class TransactionWatch:
 
 class DjangoWatch(TransactionWatch):
     """Follows a connection's transactions by wrapping its methods. Django has no hook for a
-    rollback, and an `on_commit` hook runs after earlier ones that may fail or wait for the lock."""
+    rollback or a close, and `on_commit` is too late to stop the commit after a lost lock. It also
+    runs after earlier hooks that may fail or wait for the lock, and never with autocommit off."""
 
     def __init__(self, connection: Any) -> None:
         super().__init__()
         self._connection, connection._leasehold_watch = connection, self
-        for name in ("commit", "rollback", "close", "savepoint_commit", "savepoint_rollback"):
+        names = ["commit", "rollback", "close", "savepoint_rollback"]
+        for name in [*names, "savepoint_commit"] if has_test_cases() else names:
             method = getattr(connection, name)
             setattr(connection, name, functools.partial(getattr(self, f"_{name}"), method))
 
     def savepoints(self) -> list[str | None]:
         return list(self._connection.savepoint_ids)
 
+    def may_have_snapshot(self) -> bool:
+        """MySQL does not reveal whether a snapshot exists, so any earlier use of a table counts."""
+        if self._connection.vendor != "mysql":
+            return False
+        # A `TestCase` has written its fixtures in an enclosing block. Test runners set `outbox`.
+        is_test = has_test_cases() and hasattr(sys.modules.get("django.core.mail"), "outbox")
+        if is_test and self.savepoints():
+            return False
+        with contextlib.closing(self._connection.connection.cursor()) as cursor:
+            cursor.execute(FRESH_READS_SQL)
+            reads_snapshot = not cursor.fetchall()
+        return reads_snapshot and mysql_has_begun(self._connection)
+
     def _commit(self, commit: Callable[[], None]) -> None:
-        if not self.locks or self._connection.in_atomic_block:  # where Django rejects the call
+        if not self.locks or in_any_atomic_block(self._connection):  # Django rejects the call there
             return commit()
         try:
             self.check()
@@ -224,7 +286,7 @@ class DjangoWatch(TransactionWatch):
         try:
             rollback()
         finally:
-            if not self._connection.in_atomic_block:
+            if self.locks and not in_any_atomic_block(self._connection):
                 run(self.end(False))
 
     def _close(self, close: Callable[[], None]) -> None:
@@ -246,9 +308,8 @@ class DjangoWatch(TransactionWatch):
 
     def end_in_test(self) -> None:
         """In a `TestCase`, the application's outermost `atomic` block is only a savepoint."""
-        if self.locks and self._connection.in_atomic_block:
-            if not in_atomic_block(self._connection):
-                run(self.end(True))
+        if self.locks and only_in_test_case(self._connection):
+            run(self.end(True))
 
 
 def watch_of(connection: Any) -> DjangoWatch | None:

@@ -22,7 +22,7 @@ from ..recipes.results import ResultCodec
 from ..steps import Steps, running_task
 from ..wishes import DEFAULT_TTL, check_times, in_seconds, listed_keys, ttl_in_seconds
 from .adapter import run_blocking
-from .ambient import TransactionWatch
+from .ambient import FRESH_READS_SQL, TransactionWatch
 from .locking import Transaction, lock_for_transaction
 from .protocol import Attempt, message_of
 from .unfinished import unfinished_parts
@@ -104,6 +104,10 @@ class TransactionBlock(NoTruthValue):
         await attempt.run_phase("before")
         held.connection, held._pool = attempt.adapter.connection, attempt.adapter.pool
         if not attempt.stored:
+            # Ask now, because a blocking call to lock a key cannot query an async connection.
+            if attempt.adapter.dialect.name == "mysql" and not attempt.adapter.is_ambient:
+                asking = attempt.adapter.execute(FRESH_READS_SQL, answers=True)
+                self._watch.reads_snapshot = not await attempt.step("before", asking)
             if held.remaining() <= 0.0:
                 raise attempt.problem("lost")
             attempt.adapter.guard_work(attempt.problem)

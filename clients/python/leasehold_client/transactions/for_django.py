@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from .adapter import Adapter, Rejection, dialect_named, other_database
-from .ambient import in_atomic_block, watch_of
+from .ambient import in_any_atomic_block, only_in_test_case, watch_of
 from .for_dbapi import driver_in_transaction
 
 SQL_WRITE = re.compile(
@@ -68,8 +68,8 @@ class DjangoAdapter(Adapter):
 
     def is_open(self) -> bool | None:
         own = self.connection
-        if own.in_atomic_block:
-            return in_atomic_block(own)
+        if in_any_atomic_block(own):
+            return not only_in_test_case(own)
         if own.connection is None:  # a waiter must not take a connection from a pool
             return not own.settings_dict["AUTOCOMMIT"]
         return not own.get_autocommit() or driver_in_transaction(self.dialect.name, own.connection)
@@ -77,7 +77,7 @@ class DjangoAdapter(Adapter):
     async def begin(self) -> None:
         from django.db import transaction
 
-        is_test = self.connection.in_atomic_block
+        is_test = in_any_atomic_block(self.connection)
         atomic = transaction.atomic(self.connection.alias, durable=True)
         atomic.__enter__()
         self._atomic = atomic

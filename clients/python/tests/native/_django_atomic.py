@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import threading
 import uuid
@@ -152,6 +153,14 @@ class Committed(Cases, TransactionTestCase):
         with ThreadPoolExecutor(4) as pool:
             list(pool.map(deposit, [lambda: client.lock(self.key), lambda: mutex] * 10))
         self.assertEqual(add(1, 0), 40)
+
+    def test_async_code_may_lock_in_a_connected_thread(self) -> None:
+        async def lock() -> None:
+            async with client.lock(self.key):
+                pass
+
+        asyncio.run(lock())
+        self.assertFalse(client.is_locked(self.key))
 
     def test_a_lost_lock_rolls_the_transaction_back(self) -> None:
         for block in (transaction.atomic(), client.transaction(self.other, connection)):

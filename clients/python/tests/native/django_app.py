@@ -34,7 +34,9 @@ urlpatterns = [path("<int:number>", deposit), path("atomic", lambda request: dep
 
 
 class DjangoTest(unittest.TestCase):
-    def passes(self, engine: str, more: str = "", *flags: str, **given: Any) -> None:
+    def passes(
+        self, engine: str, more: str = "", *flags: str, tests: int = 40, **given: Any
+    ) -> None:
         page = pathlib.Path(os.environ["CHECKOUT"], "docs/recipes/django.md").read_text()
         settings, views = re.findall(r"^```python\n(.*?)^```", page, re.S | re.M)
         given.update(engine=f"django.db.backends.{engine}", atomic_requests=True)
@@ -53,7 +55,7 @@ class DjangoTest(unittest.TestCase):
                 command, cwd=folder, capture_output=True, text=True, timeout=3 * PATIENCE
             )
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("Ran 39 tests", done.stderr)
+        self.assertIn(f"Ran {tests} tests", done.stderr)
 
     def test_the_locks_are_in_a_test_database_that_is_dropped(self) -> None:
         given = {"password": "p@/ %?", "options": {"sslmode": "disable", "isolation_level": 3}}
@@ -77,6 +79,12 @@ class DjangoTest(unittest.TestCase):
         with database("mysql") as name:
             store = f"LEASEHOLD_STORE = {os.environ['STORE']!r}"
             self.passes("mysql", store, name=name, **address("mysql"))
+
+    def test_a_test_case_may_lock_under_repeatable_read(self) -> None:
+        given = {"options": {"isolation_level": "repeatable read"}, **address("mysql")}
+        with database("mysql") as name:
+            store = "LEASEHOLD_STORE = 'memory:'"
+            self.passes("mysql", store, "bank.test_atomic.RolledBack", tests=10, name=name, **given)
 
     def test_a_file_works_without_migrations(self) -> None:
         self.passes("sqlite3", name="data", test={"NAME": "test", "MIGRATE": False})

@@ -185,6 +185,14 @@ final class Connection {
 
     private <E extends Exception> List<Hold> requestLocks(Fields request, List<String> keys, LockOptions options,
             Waiter<E> waiter) throws E {
+        if (options.isUntilCommit() && options.fields().get("detached") == null
+                && AmbientTransaction.mayHaveSnapshot()) {
+            throw LeaseholdException.of("transaction", new Problem("open", "did not lock " + keys + ", because this"
+                    + " MySQL transaction may read data from before the lock, which would lose updates. Lock all keys"
+                    + " before its first query, as in @Locked(keys = ...) on the method that starts it or"
+                    + " `Database.transaction(List.of(a, b), ...)`, or use the isolation level READ_COMMITTED. If the"
+                    + " lock guards no rows, set `untilCommit` to false"), null);
+        }
         List<Hold> grants = requestHolds(request.with(options.fields()), keys, options.waitOr(defaultWait()),
                 Hold::new, waiter);
         return options.fields().get("detached") != null ? grants

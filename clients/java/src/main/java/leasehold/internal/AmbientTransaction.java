@@ -1,6 +1,7 @@
 package leasehold.internal;
 
 import java.lang.reflect.Method;
+import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -15,6 +16,8 @@ import org.springframework.util.ReflectionUtils;
 public final class AmbientTransaction {
     private static final boolean HAS_SPRING = hasSpring();
     private static final ThreadLocal<AmbientTransaction> FENCED = new ThreadLocal<>();
+    /** Differs from {@link #FENCED} if a fenced transaction is inside a transaction on another connection. */
+    private static final ThreadLocal<AmbientTransaction> INNERMOST_FENCED = new ThreadLocal<>();
     private static volatile IntSupplier jpaEntities = () -> 0;
 
     private final List<Participant> participants = new ArrayList<>();
@@ -22,6 +25,9 @@ public final class AmbientTransaction {
     /** How many of the cached JPA entities were loaded by finished work whose lock this transaction keeps. */
     private int guardedEntities;
     private boolean isCommitted;
+    /** Set only for a fenced JDBC transaction. */
+    private Connection connection;
+    private AmbientTransaction outerFenced;
 
     /** A lock or job run that the transaction keeps. */
     public interface Participant {
@@ -55,12 +61,25 @@ public final class AmbientTransaction {
     }
 
     /** Makes a fenced JDBC transaction current until {@link #complete}, unless an enclosing one outlasts it. */
-    public static AmbientTransaction begin() {
+    public static AmbientTransaction begin(Connection connection) {
         AmbientTransaction transaction = new AmbientTransaction(() -> 0);
+        transaction.connection = connection;
+        transaction.outerFenced = INNERMOST_FENCED.get();
+        INNERMOST_FENCED.set(transaction);
         if (current() == null) {
             FENCED.set(transaction);
         }
         return transaction;
+    }
+
+    /** Whether one of this thread's transactions could lose updates by reading data from before a new lock. */
+    public static boolean mayHaveSnapshot() {
+        for (AmbientTransaction each = INNERMOST_FENCED.get(); each != null; each = each.outerFenced) {
+            if (Snapshots.mayExist(each.connection)) {
+                return true;
+            }
+        }
+        return HAS_SPRING && Spring.mayHaveSnapshot();
     }
 
     /** Whether the thread is in its test's transaction, and not in one that would also exist in production. */
@@ -105,6 +124,9 @@ public final class AmbientTransaction {
         if (FENCED.get() == this) {
             FENCED.remove();
         }
+        if (INNERMOST_FENCED.get() == this) {
+            INNERMOST_FENCED.set(outerFenced);
+        }
         participants.forEach(participant -> participant.afterCompletion(this));
     }
 
@@ -112,14 +134,31 @@ public final class AmbientTransaction {
     private static final class Spring implements TransactionSynchronization {
         private static final String TESTS = "org.springframework.test.context.transaction.TestTransaction";
         /** {@code TestTransaction.isActive}, or null without spring-test. */
-        private static final Method IS_TEST_ACTIVE = ClassUtils.isPresent(TESTS, Spring.class.getClassLoader())
-                ? ClassUtils.getMethod(ClassUtils.resolveClassName(TESTS, Spring.class.getClassLoader()), "isActive")
-                : null;
+        private static final Method IS_TEST_ACTIVE = optionalMethod(TESTS, "isActive");
+        /** {@code ConnectionHolder.getConnection}, or null without spring-jdbc. */
+        private static final Method GET_CONNECTION =
+                optionalMethod("org.springframework.jdbc.datasource.ConnectionHolder", "getConnection");
 
-        /** A read-only transaction loses no update, and a test's transaction also caches the test's fixtures. */
-        private final AmbientTransaction transaction = new AmbientTransaction(
-                TransactionSynchronizationManager.isCurrentTransactionReadOnly() || isTestActive() ? () -> 0
-                        : jpaEntities);
+        private final AmbientTransaction transaction = new AmbientTransaction(canLoseUpdates() ? jpaEntities : () -> 0);
+
+        /** A read-only transaction loses no update, and a test's transaction has already loaded its fixtures. */
+        private static boolean canLoseUpdates() {
+            return !TransactionSynchronizationManager.isCurrentTransactionReadOnly() && !isTestActive();
+        }
+
+        private static Method optionalMethod(String type, String name) {
+            ClassLoader loader = Spring.class.getClassLoader();
+            return ClassUtils.isPresent(type, loader)
+                    ? ClassUtils.getMethod(ClassUtils.resolveClassName(type, loader), name) : null;
+        }
+
+        static boolean mayHaveSnapshot() {
+            return GET_CONNECTION != null && current() != null && canLoseUpdates()
+                    && TransactionSynchronizationManager.getResourceMap().values().stream()
+                            .filter(GET_CONNECTION.getDeclaringClass()::isInstance)
+                            .map(holder -> ReflectionUtils.invokeMethod(GET_CONNECTION, holder))
+                            .anyMatch(connection -> Snapshots.mayExist((Connection) connection));
+        }
 
         static AmbientTransaction current() {
             if (!TransactionSynchronizationManager.isSynchronizationActive()

@@ -96,7 +96,7 @@ final class Attempt<T> {
             lock();
             statements.rejectOpenTransaction(adapter);
             Transaction transaction = new Transaction(adapter.begin(), holds);
-            ambient = adapter instanceof DriverAdapter ? AmbientTransaction.begin() : null;
+            ambient = adapter instanceof DriverAdapter ? AmbientTransaction.begin(transaction.connection()) : null;
             done = lookUp(transaction);
             if (done == null) {
                 return workAndCommit(adapter, transaction, work);
