@@ -8,7 +8,7 @@ import path from "node:path";
 const require = createRequire(import.meta.url);
 const { license, version } = require("./package.json");
 const folder = new URL("src/", import.meta.url);
-const files = ["", "express/", "http/", "transactions/"]
+const files = ["", "calls/", "express/", "http/", "transactions/"]
   .flatMap((room) => fs.readdirSync(new URL(`./${room}`, folder)).map((file) => room + file))
   .filter((file) => file.endsWith(".cjs"))
   .sort();

@@ -165,6 +165,11 @@ function checkKeys(keys) {
   keys.forEach(checkOwnKey);
 }
 
+/** @param {unknown} work */
+function checkWork(work) {
+  if (typeof work !== "function") throw new TypeError("the work must be a function");
+}
+
 /** Lets many calls share a signal without a listener leak warning. @param {AbortSignal} [signal] */
 function share(signal) {
   if (signal) setMaxListeners(0, signal);
@@ -200,6 +205,6 @@ function plainFields(op, options) {
 const byBytes = (one, other) => Buffer.from(one).compare(Buffer.from(other));
 
 module.exports = {
-  OPTIONS, byBytes, checkKey, checkKeys, checkOptions, checkOwnKey, checkStoreOptions, lengthOf, plainFields, setField,
-  share, whole,
+  OPTIONS, byBytes, checkKey, checkKeys, checkOptions, checkOwnKey, checkStoreOptions, checkWork, lengthOf, plainFields,
+  setField, share, whole,
 };

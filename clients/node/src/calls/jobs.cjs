@@ -1,0 +1,70 @@
+// Starts a job's run, and records the outcome of its work.
+"use strict";
+
+const { holdsKey } = require("../blocks.cjs");
+const { JobFailed, JobMissed, Nested, skipOf } = require("../errors.cjs");
+const { Turn } = require("../held.cjs");
+const { checkOwnKey } = require("../input.cjs");
+const { traced } = require("../spans.cjs");
+const { NotRun } = require("../work.cjs");
+
+/** @typedef {InstanceType<typeof import("./context.cjs").Context>} Context */
+/** @typedef {import("../transport.js").JobRequest} JobRequest */
+/** @typedef {(held: any) => unknown} Work */
+
+/** @param {Context} context @param {string} key @param {JobRequest} options */
+async function begin(context, key, { onSkip, ...options }) {
+  checkOwnKey(key);
+  const isNested = () => holdsKey(context.transport.name, key);
+  if (isNested() && (await context.staysTrue(isNested, options.signal))) {
+    throw new Nested(`the job ${key} can never run, because it is nested in a block that holds the same key. ` +
+      "Use a different key for the job.");
+  }
+  const closeCount = context.closeCount;
+  const answer = await traced(key, options, () => context.transport.begin(key, options));
+  if (answer.lease) return context.deliver(new Turn(answer.lease, context.open, context.failureMessages), closeCount);
+  const skip = skipOf(answer);
+  onSkip?.(skip);
+  return null;
+}
+
+/** @param {Context} context @param {string} key @param {Work} work @param {JobRequest} options */
+async function runJob(context, key, work, options) {
+  /** @type {unknown} */
+  let failure;
+  const closeCount = context.closeCount;
+  // Count retries here too, because each new period resets the store's failure count.
+  for (let left = options.retries ?? 0; ; left -= 1) {
+    const turn = await begin(context, key, options).catch((error) => {
+      const isSettled = error instanceof JobFailed || error instanceof JobMissed;
+      throw isSettled ? (failure ?? error) : error;
+    });
+    if (turn === null) return false;
+    try {
+      const failed = await run(context, turn, work, options);
+      if (!failed) return true;
+      if (left === 0 || closeCount !== context.closeCount) throw failed.error;
+      failure = failed.error;
+    } finally {
+      turn._isInBlock = false;
+    }
+  }
+}
+
+/**
+ * Runs a job's work. Returns its error if the run was recorded as failed.
+ * @param {Context} context @param {InstanceType<typeof Turn>} turn @param {Work} work @param {JobRequest} options
+ */
+async function run(context, turn, work, options) {
+  try {
+    await context.inside(turn, work, options, true);
+  } catch (error) {
+    if (error instanceof NotRun) await turn.release();
+    if (await turn._endAfterError(error, options.signal)) return { error };
+    throw error;
+  }
+  await turn._endAfterReturn(options);
+  return null;
+}
+
+module.exports = { begin, runJob };
