@@ -258,6 +258,11 @@ export interface JobOptions {
   wait?: Duration;
   /** Is told why a call skips the work, before the call returns. */
   onSkip?: (skip: Skip) => void;
+  /**
+   * Allows the job inside a fenced transaction, for work that a rollback cannot undo, such as an
+   * email. The run is recorded at once.
+   */
+  outsideEffect?: boolean;
 }
 
 export interface IdempotencyOptions {

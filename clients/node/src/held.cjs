@@ -5,7 +5,7 @@ const { outside } = require("./blocks.cjs");
 const { Invalid, Lost, failureReason, lost } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { share } = require("./input.cjs");
-const { KeptLocks } = require("./transactions/kept.cjs");
+const { KeptLocks, rejectJobInTransaction } = require("./transactions/kept.cjs");
 const { unwatch, watch } = require("./warnings.cjs");
 
 const { getEventListeners } = builtin("events");
@@ -280,14 +280,17 @@ class Processing extends Held {
 class Turn extends Held {
   #hasSucceeded = false;
   #storesMessages;
+  #isOutsideEffect;
 
-  /** @param {Lease} lease @param {OpenHolds} open @param {boolean} storesMessages */
-  constructor(lease, open, storesMessages) {
+  /** @param {Lease} lease @param {OpenHolds} open @param {boolean} storesMessages @param {boolean} isOutsideEffect */
+  constructor(lease, open, storesMessages, isOutsideEffect) {
     super(lease, open);
     this.#storesMessages = storesMessages;
+    this.#isOutsideEffect = isOutsideEffect;
   }
 
   async succeed() {
+    if (!this.#isOutsideEffect) rejectJobInTransaction(this.key);
     await this.#end({ ok: true });
     this.#hasSucceeded = true;
   }

@@ -6,6 +6,7 @@ const { JobFailed, JobMissed, Nested, skipOf } = require("../errors.cjs");
 const { Turn } = require("../held.cjs");
 const { checkOwnKey } = require("../input.cjs");
 const { traced } = require("../spans.cjs");
+const { rejectJobInTransaction } = require("../transactions/kept.cjs");
 const { NotRun } = require("../work.cjs");
 
 /** @typedef {InstanceType<typeof import("./context.cjs").Context>} Context */
@@ -13,8 +14,9 @@ const { NotRun } = require("../work.cjs");
 /** @typedef {(held: any) => unknown} Work */
 
 /** @param {Context} context @param {string} key @param {JobRequest} options */
-async function begin(context, key, { onSkip, ...options }) {
+async function begin(context, key, { onSkip, outsideEffect = false, ...options }) {
   checkOwnKey(key);
+  if (!outsideEffect) rejectJobInTransaction(key);
   const isNested = () => holdsKey(context.transport.name, key);
   if (isNested() && (await context.staysTrue(isNested, options.signal))) {
     throw new Nested(`the job ${key} can never run, because it is nested in a block that holds the same key. ` +
@@ -22,7 +24,7 @@ async function begin(context, key, { onSkip, ...options }) {
   }
   const closeCount = context.closeCount;
   const answer = await traced(key, options, () => context.transport.begin(key, options));
-  if (answer.lease) return context.deliver(new Turn(answer.lease, context.open, context.failureMessages), closeCount);
+  if (answer.lease) return context.deliver(new Turn(answer.lease, context.open, context.failureMessages, outsideEffect), closeCount);
   const skip = skipOf(answer);
   onSkip?.(skip);
   return null;

@@ -136,4 +136,12 @@ const keptInAnotherMode = (key) => new Nested(`the enclosing transaction keeps a
  */
 const enclosingTransaction = () => /** @type {KeptLocks | undefined} */ (blocks().find(({ held }) => held._kept)?.held._kept);
 
-module.exports = { KeptLocks, enclosingTransaction, keptInAnotherMode };
+/** @param {string} key */
+function rejectJobInTransaction(key) {
+  if (!enclosingTransaction()) return;
+  throw new TypeError(`the job ${key} is used inside a transaction, so it would stay done after a rollback. ` +
+    "Run the transaction inside the job: `withJob(key, () => client.transaction(…), options)`. " +
+    "If a rollback cannot undo the job's work, as with an email, pass `outsideEffect: true`.");
+}
+
+module.exports = { KeptLocks, enclosingTransaction, keptInAnotherMode, rejectJobInTransaction };
