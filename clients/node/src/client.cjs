@@ -369,7 +369,7 @@ class Client {
     checkOptions(options, OPTIONS.job);
     return decorator(key, async (name, work) => {
       let result;
-      await this.withJob(name, async () => void (result = await finished(await work())), options);
+      await this.withJob(name, async () => (result = await finished(await work())), options);
       return result;
     });
   }

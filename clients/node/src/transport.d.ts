@@ -153,6 +153,7 @@ export interface Builtins {
   os: typeof import("node:os");
   path: typeof import("node:path");
   perf_hooks: typeof import("node:perf_hooks");
+  stream: typeof import("node:stream");
   timers: typeof import("node:timers");
   util: typeof import("node:util");
   worker_threads: typeof import("node:worker_threads");

@@ -44,6 +44,27 @@ function rejectLazy(result) {
   }
 }
 
+/**
+ * Whether a stream still has data to read or write. An HTTP response does not count, because its
+ * request has been made even if nobody reads the body.
+ * @param {any} it
+ */
+function isOpenStream(it) {
+  if (has(it, "getReader", "pipeTo")) return builtin("stream").Readable.isReadable(it) !== false;
+  return has(it, "pipe", "on") && (it.readable === true || it.writable === true) && typeof it.statusCode !== "number";
+}
+
+/**
+ * Throws if work that would be recorded as done has returned an open stream. A plain lock records
+ * nothing, and may guard only the opening of a file.
+ * @template T @param {T} result
+ */
+function rejectOpenStream(result) {
+  if (!(Array.isArray(result) ? result.some(isOpenStream) : isOpenStream(result))) return result;
+  throw new NotRun("the work returned a stream that has not finished, so it was not recorded as done. Await the stream inside " +
+    "the work, as in `await pipeline(…)`. If the work is complete without it, return `{ stream }`.");
+}
+
 /** Unlike `Promise.all`, this fails only after every promise has settled. @param {unknown[]} promises */
 async function settle(promises) {
   return (await Promise.allSettled(promises)).map((outcome) => {
@@ -154,4 +175,4 @@ function decorator(key, around, isIdempotent = false) {
     (method?.value ? { ...method, value: wrap(method.value) } : wrap(work));
 }
 
-module.exports = { NotRun, decorator, finished, has, isBuilder, isThenable };
+module.exports = { NotRun, decorator, finished, has, isBuilder, isThenable, rejectOpenStream };

@@ -10,6 +10,7 @@ const { encode, notDone, replay, withValue, withoutResult } = require("../result
 const { traced } = require("../spans.cjs");
 const { enclosingTransaction, keptInAnotherMode } = require("../transactions/kept.cjs");
 const { TransactionCall } = require("../transactions/steps.cjs");
+const { rejectOpenStream } = require("../work.cjs");
 
 /** @typedef {InstanceType<typeof import("./context.cjs").Context>} Context */
 /** @typedef {import("../transport.js").TransactionRequest} IdempotencyOptions */
@@ -92,6 +93,7 @@ async function withIdempotencyKey(context, key, work, options = {}) {
     const result = await context.inside(held, work, once).catch((error) => {
       throw notDone(key, error);
     });
+    rejectOpenStream(result);
     const stored = encode(result, { serializer });
     await held._finish(stored, once).catch((error) => {
       throw error instanceof NoResult ? withValue(error, result) : error;

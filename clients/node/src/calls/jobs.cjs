@@ -7,7 +7,7 @@ const { Turn } = require("../held.cjs");
 const { checkOwnKey } = require("../input.cjs");
 const { traced } = require("../spans.cjs");
 const { rejectJobInTransaction } = require("../transactions/kept.cjs");
-const { NotRun } = require("../work.cjs");
+const { NotRun, rejectOpenStream } = require("../work.cjs");
 
 /** @typedef {InstanceType<typeof import("./context.cjs").Context>} Context */
 /** @typedef {import("../transport.js").JobRequest} JobRequest */
@@ -59,7 +59,7 @@ async function runJob(context, key, work, options) {
  */
 async function run(context, turn, work, options) {
   try {
-    await context.inside(turn, work, options, true);
+    rejectOpenStream(await context.inside(turn, work, options, true));
   } catch (error) {
     if (error instanceof NotRun) await turn.release();
     if (await turn._endAfterError(error, options.signal)) return { error };
