@@ -107,6 +107,17 @@ function parametersOf(work) {
   return parameterLists.get(work) ?? head.slice(head.indexOf("(") + 1).replace(/^async\s|=[^,]*/g, "").trim();
 }
 
+/** @type {WeakMap<Function, boolean>} Whether the function inside each wrapper may read its arguments. */
+const argumentReaders = new WeakMap();
+
+/**
+ * Only a function's source can show that it ignores its arguments, such as those from a scheduler.
+ * A bound function or a proxy has no source.
+ * @param {Function} work
+ */
+const mayReadArguments = (work) => argumentReaders.get(work) ??
+  (parametersOf(work) !== "" || /\barguments\b|\[native code\]/.test(Function.prototype.toString.call(work)));
+
 /**
  * Rejects a fixed key in which `{name}` or `/:name` names a parameter. Other braces are literal,
  * because Redis hash tags use them.
@@ -120,8 +131,8 @@ function rejectTemplate(key, parameters) {
 }
 
 /** @param {string} key */
-const fixedId = (key) => new TypeError(`the idempotency key "${key}" is fixed, but the function has parameters, ` +
-  `so every call would replay the first call's result. ${KEY_FUNCTION}`);
+const fixedId = (key) => new TypeError(`the idempotency key "${key}" is fixed, but the function takes arguments, ` +
+  `so every call would replay the first call's result. ${KEY_FUNCTION}. If it needs no arguments, wrap it: () => work()`);
 
 /**
  * Rejects a call that gives an HTTP response to the work, because a replay would never send it.
@@ -148,13 +159,13 @@ function decorator(key, around, isIdempotent = false) {
   const wrap = (work) => {
     if (typeof work !== "function") throw new TypeError("only functions and methods can be decorated");
     if (types.isGeneratorFunction(work)) throw new TypeError(GENERATOR);
-    const parameters = parametersOf(work);
+    const [parameters, readsArguments] = [parametersOf(work), mayReadArguments(work)];
     if (typeof key === "string") rejectTemplate(key, parameters);
     if (id !== undefined && work.length > 0) throw fixedId(id);
     /** @param {unknown} self @param {unknown[]} values */
     async function call(self, values) {
       // `length` omits default and rest parameters, which another decorator may have added.
-      if (id !== undefined && parameters && values.length > 0) throw fixedId(id);
+      if (id !== undefined && readsArguments && values.length > 0) throw fixedId(id);
       const name = typeof key === "function" ? key.apply(self, values) : key;
       return around(name, () => work.apply(self, values), (it) => it.apply(self, values));
     }
@@ -165,6 +176,7 @@ function decorator(key, around, isIdempotent = false) {
       return call(this, values);
     }
     parameterLists.set(wrapped, parameters);
+    argumentReaders.set(wrapped, readsArguments);
     copyMetadata(work, wrapped);
     // Frameworks inspect the parameter count, and whether a function is async.
     Object.setPrototypeOf(wrapped, Object.getPrototypeOf(call));
