@@ -180,7 +180,8 @@ class Client {
    * @param {LockOptions} options
    */
   async withPartitions(key, partitions, work, options = {}) {
-    options = checkOptions(options, OPTIONS.partitions);
+    const given = options;
+    options = checkOptions(given, OPTIONS.partitions);
     checkOwnKey(key);
     checkWork(work);
     const [all, once, transport] = [namesOrCount(partitions), { ...options, wait: 0 }, this.#transport];
@@ -188,7 +189,7 @@ class Client {
     await new Worker({
       key,
       isClosed: () => this.#context.closeCount > closeCount,
-      join: (note) => this.acquire(key, { ...once, shared: true, note, untilCommit: false }),
+      join: (note) => this.acquire(key, { ...given, wait: 0, shared: true, note, untilCommit: false }),
       rebalance: (report) => transport.rebalance(key, { ...all, ...report }, options.signal),
       tryLock: async (name) => {
         const lease = await transport.acquire(`${key}/${name}`, once);

@@ -40,6 +40,20 @@ const POSITIVE = new Set(["maxHold", "responseTimeout"]);
 /** A smaller number for `keep` was probably meant as seconds, and would forget a key too early. */
 const MIN_BARE_KEEP = 3_600_000;
 
+/** The options for which seconds, read as milliseconds, would repeat work or end protection early. */
+const PROTECTING = new Set(["atLeast", "every", "for", "keep", "maxHold", "ttl"]);
+
+/**
+ * Whether a number was probably meant as seconds: it is not round as milliseconds, and is either small
+ * or a whole number of hours or days in seconds.
+ * @param {string} name @param {number} value
+ */
+function isAmbiguous(name, value) {
+  if (name === "keep" && value < MIN_BARE_KEEP) return true;
+  if (!PROTECTING.has(name) || !(value > 0)) return false;
+  return (value % 500 !== 0 && (value < 10_000 || value % 3_600 === 0)) || (value % 60_000 !== 0 && value % 86_400 === 0);
+}
+
 /** @type {[RegExp, number][]} */
 const UNITS = [
   [/^(w|weeks?)$/, 604_800_000],
@@ -99,8 +113,8 @@ function checkOptions(options, names) {
     if (DURATIONS.has(name) && typeof value === "string") {
       value = parseDuration(name, value);
       parsed = { __proto__: Object.getPrototypeOf(options), ...parsed, [name]: value };
-    } else if (name === "keep" && typeof value === "number" && value < MIN_BARE_KEEP) {
-      throw new TypeError(`\`keep: ${value}\` is ambiguous, because a number is in milliseconds. Add the unit: "${value}s" or "${value}ms".`);
+    } else if (typeof value === "number" && isAmbiguous(name, value)) {
+      throw new TypeError(`\`${name}: ${value}\` is ambiguous, because a number is in milliseconds. Add the unit: "${value}s" or "${value}ms".`);
     }
     if (NUMBERS.has(name) && !Number.isFinite(value) && !(name === "wait" && value === Infinity)) {
       throw new TypeError(`\`${name}\` must be a finite number, got ${inspect(value)}`);
