@@ -3,6 +3,8 @@
 // A result is plain JSON if that preserves its types. Otherwise the JSON follows the header
 // line `leasehold-result/1 node TYPES`. TYPES has one character for each JSON value, in document
 // order: a letter from `TYPES`, `n` for a BigInt, or a dot. Trailing dots may be omitted.
+// If arrays have named properties, the line ends with a space and the Base64 of another such result,
+// a list of `Property`. Readers that ignore it get the plain arrays.
 "use strict";
 
 const { Invalid, NoResult } = require("./errors.cjs");
@@ -13,7 +15,11 @@ const { has, isBuilder, isThenable } = require("./work.cjs");
 const { isDeepStrictEqual, types } = builtin("util");
 
 /** @typedef {import("./transport.js").IdempotencyOptions} IdempotencyOptions */
+/** @typedef {[position: number, name: string, value: unknown, enumerable: boolean]} Property The position is the array's in TYPES. */
+/** @typedef {{ letters: string[], properties: Property[] }} Header */
 
+/** Limits arrays in the properties of arrays, which may form a cycle. */
+const MAX_PROPERTY_DEPTH = 4;
 const HEADER = /^leasehold-result\/(\d+) (\S+).*\n/;
 const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
 /** UTF-8 cannot encode a lone surrogate. */
@@ -119,10 +125,26 @@ const hasOwnForm = (it) => typeof it === "object" && has(it, "toJSON") && !Buffe
   !(types.isDate(it) && it.toJSON() === Date.prototype.toJSON.call(it));
 
 /**
- * @param {any} given @param {string[]} letters Output types.
+ * Returns an array's named properties, which JSON omits, such as the `count` of a Postgres.js result.
+ * Objects that are not enumerable are skipped, because drivers keep connection secrets and SQL there.
+ * @param {unknown[]} array @param {number} position @returns {Property[]}
+ */
+function propertiesOf(array, position) {
+  const names = Object.getOwnPropertyNames(array).filter((name) => !/^(\d+|length)$/.test(name));
+  const own = names.map((name) => /** @type {const} */ ([name, Object.getOwnPropertyDescriptor(array, name) ?? {}]));
+  /** @type {Property[]} */
+  const all = own.map(([name, { value, enumerable = false }]) => [position, name, enumerable ? Reflect.get(array, name) : value, enumerable]);
+  if (array.constructor !== Array) for (const [name, value] of gettersOf(array)) all.push([position, name, value, false]);
+  return all.filter(([, name, value, enumerable]) => value !== undefined && typeof value !== "function" &&
+    (enumerable || (Object(value) !== value && !name.startsWith("_"))));
+}
+
+/**
+ * @param {any} given @param {Header} header Receives what JSON cannot express.
  * @param {object[]} parents The objects that contain the value. @returns {string | undefined}
  */
-function typedJson(given, letters, parents = []) {
+function typedJson(given, header, parents = []) {
+  const { letters, properties } = header;
   const chosen = hasOwnForm(given) ? given.toJSON() : given;
   const [letter, type] = Object.entries(TYPES).find(([, { is }]) => is(chosen)) ?? ["."];
   const value = type ? type.write(chosen) : chosen;
@@ -133,32 +155,47 @@ function typedJson(given, letters, parents = []) {
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   const path = [...parents, value];
   if (Array.isArray(value)) {
-    return `[${Array.from(value, (item) => typedJson(item, letters, path) ?? typedJson(null, letters))}]`;
+    const position = letters.length - 1;
+    const items = Array.from(value, (item) => typedJson(item, header, path) ?? typedJson(null, header));
+    properties.push(...propertiesOf(value, position));
+    return `[${items}]`;
   }
   return `{${Object.entries({ ...value, ...Object.fromEntries(storedGetters(value, path)) }).flatMap(([name, field]) => {
-    const json = typedJson(field, letters, path);
+    const json = typedJson(field, header, path);
     return json === undefined ? [] : `${JSON.stringify(name)}:${json}`;
   })}}`;
 }
 
-/** @param {unknown} result */
-function stringify(result) {
-  const letters = /** @type {string[]} */ ([]);
-  const json = typedJson(result ?? null, letters);
-  const used = letters.join("").replace(/\.+$/, "");
+/** @param {unknown} result @returns {string | undefined} */
+function stringify(result, depth = 0) {
+  if (depth > MAX_PROPERTY_DEPTH) throw new TypeError("not storable");
+  /** @type {Header} */
+  const header = { letters: [], properties: [] };
+  const json = typedJson(result ?? null, header);
+  let used = header.letters.join("").replace(/\.+$/, "");
+  if (header.properties.length > 0) used = `${used || "."} ${base64(Buffer.from(stringify(header.properties, depth + 1) ?? ""))}`;
   return json && used ? `leasehold-result/1 node ${used}\n${json}` : json;
 }
 
-/** Parses a result. An integer that a number would round becomes a BigInt. @param {string} json */
-function parse(json, letters = "") {
+/** Parses a result. An integer that a number would round becomes a BigInt. @param {string} stored @returns {any} */
+function parse(stored) {
+  const [header = "", , language] = HEADER.exec(stored) ?? [];
+  const json = stored.slice(header.length);
+  const [letters = "", encoded] = language === "node" ? header.trimEnd().split(" ").slice(2) : [];
+  /** @type {Property[]} */
+  const properties = encoded ? parse(Buffer.from(encoded, "base64").toString()) : [];
   let index = 0;
   /** @param {any} value @param {any} source The same value, with its numbers as strings. */
   const revive = (value, source) => {
-    const letter = letters[index++] ?? ".";
+    const position = index++;
+    const letter = letters[position] ?? ".";
     const isRounded = typeof value === "number" && /^-?\d{16,}$/.test(source) && String(value) !== source;
     if (letter === "n" || isRounded) return BigInt(source);
     if (typeof value === "object" && value !== null) {
       for (const name of Object.keys(value)) value[name] = revive(value[name], source[name]);
+      for (const [owner, name, field, enumerable] of properties) {
+        if (owner === position) Object.defineProperty(value, name, { value: field, enumerable, writable: true, configurable: true });
+      }
     }
     return letter === "." ? value : TYPES[letter].read(value);
   };
@@ -210,12 +247,10 @@ const withValue = (error, value) => Object.defineProperty(error, "value", { valu
 async function replay(key, stored, { serializer, onReplay }, missing = withoutResult) {
   await onReplay?.(key);
   if (typeof stored !== "string") throw missing(key);
-  const [header = "", version = "1", language] = HEADER.exec(stored) ?? [];
-  const text = stored.slice(header.length);
+  const [header = "", version = "1"] = HEADER.exec(stored) ?? [];
   try {
     if (version !== "1") throw new RangeError(`unsupported result format ${version}`);
-    if (serializer) return await serializer.parse(text);
-    return parse(text, language === "node" ? header.trimEnd().split(" ")[2] : "");
+    return serializer ? await serializer.parse(stored.slice(header.length)) : parse(stored);
   } catch (cause) {
     if (!header && !serializer) return stored; // The CLI can store any string.
     throw Object.assign(new NoResult(`the work for ${key} is done and recorded, but its stored result ` +
