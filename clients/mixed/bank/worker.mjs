@@ -6,7 +6,7 @@ import { Client } from "leasehold-client";
 
 const [store, ttlMs, url] = process.argv.slice(2);
 const client = new Client(store);
-const ttl = Number(ttlMs);
+const ttl = `${ttlMs}ms`;
 const isPostgres = url.startsWith("postgres");
 const { default: driver } = await import(isPostgres ? "pg" : "mysql2/promise");
 const pool = isPostgres ? new driver.Pool({ connectionString: url }) : driver.createPool(url);

@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 const [module, addresses, call, key, script, given] = process.argv.slice(2);
 const leasehold = await import(module);
 const { ca, ttl, wait, owner } = JSON.parse(given);
-const options = { ttl: ttl * 1000, wait: wait * 1000, owner };
+const options = { ttl: `${ttl}s`, wait: wait * 1000, owner };
 const tls = ca && { ca: readFileSync(ca, "utf8") };
 const client = new leasehold.Client(addresses.split(","), { tls, responseTimeout: 15_000 });
 const OUTCOMES = {

@@ -86,6 +86,33 @@ test("a replay has the result's public data", async () => {
   await assert.rejects(replayed({ body: Readable.from(["a"]) }), NoResult);
 });
 
+test("a replayed array keeps its properties", async () => {
+  class Rows extends Array { get count() { return 2n; } }
+  const page = Object.assign([new Date(5)], { next: { after: new Date(6) } });
+  const hidden = Object.defineProperties([1], { count: { value: 3 }, state: { value: { secret: 1 } } });
+  const replay = await replayed({ page, hidden, rows: Rows.of(1) });
+  assert.deepEqual(replay, { page, hidden: [1], rows: [1] });
+  assert.deepEqual([replay.hidden.count, replay.hidden.state, replay.rows.count], [3, undefined, 2n]);
+  assert.equal(await replayed(hidden, {}, asText), "[1]");
+  const cycle = [];
+  for (const result of [Object.assign(cycle, { cycle }), Object.assign([], { body: Readable.from([]) })]) await assert.rejects(replayed(result), NoResult);
+});
+
+test("a number that looks like seconds needs a unit", async () => {
+  for (const seconds of [1, 60, 300, 3_600, 43_200, 86_400, 604_800, 2_592_000]) {
+    for (const name of ["every", "atLeast", "maxHold", "ttl"]) {
+      await assert.rejects(first.withJob("seconds", never, { every: "1h", [name]: seconds }), RegExp(`^TypeError: .${name}: ${seconds}. is ambiguous`));
+    }
+    await assert.rejects(first.freeze("seconds", { reason: "test", for: seconds }), /is ambiguous/);
+  }
+  await assert.rejects(first.withIdempotencyKey("seconds", never, { keep: 90 * 86_400 }), /is ambiguous/);
+  for (const every of [1_500, 5_000, 10_000, 60_000, 90_000, 3_600_000, 86_400_000, "3600ms"]) {
+    assert.equal(await first.withJob(`seconds/${every}`, () => {}, { every, atLeast: 0, ttl: 10_000, wait: 50 }), true);
+  }
+  const stop = new AbortController();
+  await first.withPartitions("seconds/group", 1, () => stop.abort(), { ttl: "43200ms", signal: stop.signal });
+});
+
 test("a payload whose JSON omits data is rejected", async () => {
   const amounts = new WeakMap();
   class Weak { id = 1; get amount() { return amounts.get(this) ?? 0; } }

@@ -196,7 +196,8 @@ test("a key that was meant as a template is rejected", async () => {
   }
   const key = "orders/${id}";
   for (const call of [first.withLock(key, never), first.acquireAll(["a", key]), first.withIdempotencyKey(key, never),
-    first.withJob(key, never, { version: "1" }), first.take(key, "1/s"), first.locked(() => key)(never)()]) {
+    first.withJob(key, never, { version: "1" }), first.take(key, "1/s"), first.locked(() => key)(never)(),
+    first.idempotent(() => key)(never)(), first.once(() => key, { version: "1" })(never)()]) {
     await assert.rejects(call, /backticks/);
   }
   assert.equal(await first.isLocked(key), false);
@@ -205,6 +206,11 @@ test("a key that was meant as a template is rejected", async () => {
 test("a fixed id needs a function without parameters", async () => {
   const fixed = first.idempotent("setup");
   assert.throws(() => fixed((order) => order), /every call would replay/);
-  for (const work of [(...orders) => orders, (order = 1) => order]) await assert.rejects(fixed(work)(2), /every call would replay/);
+  const bound = ((order = 1) => order).bind(null);
+  for (const work of [(...orders) => orders, (order = 1) => order, bound, new Proxy((order = 1) => order, {}),
+    function () { return arguments[0]; }, first.locked("inner")(bound)]) {
+    await assert.rejects(fixed(work)(2), /every call would replay/);
+  }
+  assert.equal(await first.idempotent("setup/bound")(bound)(), 1);
   assert.equal(await fixed(first.locked("inner")(async () => "done"))("a scheduler's argument"), "done");
 });

@@ -184,7 +184,7 @@ const program = {
 /** An option of the gateway, as the client names it. */
 function option([name, value]) {
   const words = name.replace(/_ms$/, "").replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-  return [words, name === "keep_ms" ? `${value}ms` : value ?? Infinity];
+  return [words, /^(at_least|every|for|keep|max_hold|ttl)_ms$/.test(name) && value > 0 ? `${value}ms` : value ?? Infinity];
 }
 
 function isLike(value, expected) {

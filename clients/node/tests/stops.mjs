@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { IncomingMessage } from "node:http";
+import { Readable, Writable } from "node:stream";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -117,6 +119,25 @@ test("an array of promises finishes under the lock", async () => {
   assert.deepEqual([wasHeld, await first.withIdempotencyKey("array/failed", () => "again")], [true, "again"]);
   const later = new Promise(() => {});
   assert.equal((await first.withLock("array/lock", () => ({ later }))).later, later);
+});
+
+test("an open stream is not recorded as finished work", async () => {
+  const options = { version: "1" };
+  const piped = () => new Readable({ read() {} }).pipe(new Writable());
+  for (const work of [() => Readable.from([1]).map(never), () => [Readable.from([1])], () => new ReadableStream(), piped]) {
+    for (const call of [() => first.withJob("stream/job", work, options), first.once("stream/job", options)(work),
+      () => first.migrate("stream/job", "1", work), () => first.withIdempotencyKey("stream/id", work)]) {
+      await assert.rejects(call, /^TypeError: the work returned a stream/);
+    }
+  }
+  assert.equal(await first.withIdempotencyKey("stream/id", () => "ran"), "ran");
+  const consumed = Readable.from([1]);
+  await consumed.toArray();
+  const response = Object.assign(new IncomingMessage(null), { statusCode: 200 });
+  for (const [index, result] of [consumed, response, new Writable().end(), { body: Readable.from([1]) }].entries()) {
+    assert.equal(await first.once("stream/job", { version: `${index + 1}` })(() => result)(), result);
+  }
+  assert.deepEqual(await (await first.withLock("stream/lock", () => Readable.from([1]))).toArray(), [1]);
 });
 
 test("close inside a block, or beside `await using`, is a loss", async () => {

@@ -26,7 +26,7 @@ const withNul = (text) => text.replaceAll("\\0", "\0");
 const optionsOf = (text) => Object.fromEntries(words(text).map((word) => {
   const [name, value] = word.split("=");
   const option = name.replace(/_ms$/, "").replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-  if (option === "keep") return [option, `${value}ms`];
+  if (["keep", "maxHold", "ttl"].includes(option)) return [option, `${value}ms`];
   return [option, value === undefined || (name === "payload" ? value : Number(value))];
 }));
 

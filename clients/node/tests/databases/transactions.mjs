@@ -9,6 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import mysql from "mysql2";
 import pg from "pg";
+import postgres from "postgres";
 import { register } from "prom-client";
 
 import {
@@ -175,6 +176,32 @@ each(/pg pool/, "an id in the work must declare an outside effect", 0, async ({ 
   const work = depositAnd(() => charge(() => "paid", { outsideEffect: true }).then(() => Promise.reject(new RangeError())));
   await fails(client.transaction("k", db, work), RangeError);
   assert.equal(await charge(never), "paid");
+});
+
+each(/pg pool|mysql pool/, "a job in the work must declare an outside effect", 1, async ({ db, isPostgres }) => {
+  const [key, options] = [`jobs/${database}/${isPostgres}`, { version: "1" }];
+  const turn = await client.begin(`${key}/manual`, options);
+  for (const call of [() => client.withJob(key, never, options), client.once(key, options)(never),
+    () => client.migrate(key, "1", never), () => client.begin(key, options), () => turn.succeed()]) {
+    await assert.rejects(client.transaction("k", db, depositAnd(call)), /^TypeError: .*outsideEffect/);
+  }
+  await turn.succeed();
+  assert.equal(await client.withJob(key, () => client.transaction("k", db, deposit), options), true);
+  const mail = (work) => client.migrate(`${key}/mail`, "1", work, { outsideEffect: true });
+  await fails(client.transaction("k", db, depositAnd(() => mail(() => {}).then(() => Promise.reject(new RangeError())))), RangeError);
+  assert.equal(await mail(never), false);
+});
+
+each(/pg pool/, "a Postgres.js result replays with its count", 1, async () => {
+  const sql = postgres(POSTGRES + database);
+  const update = (options) => client.withIdempotencyKey(`count/${database}`, () => sql`UPDATE accounts SET balance = balance + 1 RETURNING id`, options);
+  try {
+    for (const result of [await update(), await update()]) assert.deepEqual([result.count, result.command, [...result]], [1, "UPDATE", [{ id: 1 }]]);
+    // `state` contains the secret that cancels the connection's queries.
+    assert.equal((await update()).state, undefined);
+  } finally {
+    await sql.end();
+  }
 });
 
 each(/./, "a stale token writes nothing", 0, async ({ db, admin }) => {
