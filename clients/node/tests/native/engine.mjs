@@ -65,7 +65,7 @@ test("a signal reports a break without a further call, whatever the TTL", async 
       import(${MODULE}).then(({ Client }) => new Client(workerData).withLock("broken", ({ signal }) => {
         parentPort.postMessage("held");
         return signal.aborted || require("node:events").once(signal, "abort");
-      }, { ttl: ${ttl} })).catch((error) => parentPort.postMessage(error.name));`, { eval: true, workerData: stores[1] });
+      }, { ttl: "${ttl}ms" })).catch((error) => parentPort.postMessage(error.name));`, { eval: true, workerData: stores[1] });
     try {
       const messages = on(worker, "message", { signal: AbortSignal.timeout(30_000) });
       assert.deepEqual((await messages.next()).value, ["held"]);
