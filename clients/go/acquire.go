@@ -79,10 +79,26 @@ func (c *Client) withHold(ctx context.Context, r *request, options []Option, wor
 }
 
 // requestHold waits for a hold until ctx is done. The hold's context is derived from parent.
-func (c *Client) requestHold(ctx, parent context.Context, r *request, options []Option) (granted *Hold, failure error) {
+func (c *Client) requestHold(ctx, parent context.Context, r *request, options []Option) (*Hold, error) {
 	if err := r.apply(options); err != nil {
 		return nil, err
 	}
+	switch s := scopeOf(ctx); {
+	case s == nil || r.isOutsideEffect:
+	case r.op == "begin":
+		return nil, jobInsideError(r.key)
+	case r.op == "idempotent":
+		return nil, insideError("idempotency key %q is used inside a transaction, so it would stay done after a rollback. "+
+			"Replace the outer call with IdempotentTransaction. If a rollback cannot undo the work, as with a card payment, pass OutsideEffect()", r.key)
+	case r.isOneOf(keptOps) && r.get("detached") == nil:
+		return s.take(ctx, parent, c, r)
+	}
+	return c.requestLease(ctx, parent, r)
+}
+
+// requestLease is like requestHold, but ignores any enclosing transaction. The options must already
+// be applied to r.
+func (c *Client) requestLease(ctx, parent context.Context, r *request) (granted *Hold, failure error) {
 	keys, several := r.get("keys").([]string)
 	if several && len(keys) == 0 {
 		return nil, fmt.Errorf("%w: the list of keys is empty. Pass at least one key", ErrInvalid)
@@ -105,7 +121,7 @@ func (c *Client) requestHold(ctx, parent context.Context, r *request, options []
 			h.keys = append(h.inline.keys[:0], r.key)
 		}
 		if h.isRun = r.op == "begin"; h.isRun {
-			h.ended = make(chan struct{})
+			h.ended, h.isOutsideEffect = make(chan struct{}), r.isOutsideEffect
 		}
 		if err := h.addOuterHolds(ctx, r); err != nil {
 			return nil, err
@@ -140,7 +156,7 @@ func (h *Hold) addOuterHolds(ctx context.Context, r *request) error {
 		if own >= 0 && h.isRun {
 			return nestedJobError(h.keys[own])
 		}
-		if own >= 0 && (h.exclusive || outer.exclusive) && r.get("wait_ms") == nil {
+		if own >= 0 && (h.exclusive || outer.exclusive) && (r.get("wait_ms") == nil || r.isWaitImplied) {
 			return fmt.Errorf("%w: this call's context already holds %q. Reuse that hold, or use a different key", ErrNested, h.keys[own])
 		}
 		if own >= 0 && r.isID && r.get("wait_ms") != int64(0) {

@@ -68,6 +68,7 @@ type executor func(ctx context.Context, statement string, arguments []any, statu
 type session struct {
 	run              executor
 	commit, rollback func(context.Context) error
+	readsSnapshot    bool // the work could overwrite a commit that is older than a lock it takes
 }
 
 // CreateTables creates the tables for fenced transactions by running the statements from
@@ -159,7 +160,18 @@ func beginSQL(ctx context.Context, conn SQLHandle, dialect Dialect, options *sql
 			return err
 		}
 	}
-	return tx, &session{sqlExecutor(tx), ending(tx.Commit), ending(tx.Rollback)}, nil
+	return tx, &session{sqlExecutor(tx), ending(tx.Commit), ending(tx.Rollback), dialect == MySQL && isRepeatableRead(ctx, tx, options)}, nil
+}
+
+// isRepeatableRead reports whether a MySQL transaction has that level, or an unknown one. It runs
+// before the work, which may have unread rows on the connection when it takes a lock.
+func isRepeatableRead(ctx context.Context, tx *sql.Tx, options *sql.TxOptions) bool {
+	if options != nil && options.Isolation != sql.LevelDefault { // the session's variable does not show it
+		return options.Isolation == sql.LevelRepeatableRead
+	}
+	const query = "SHOW SESSION VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation')"
+	var name, level string
+	return tx.QueryRowContext(ctx, query).Scan(&name, &level) != nil || level == "REPEATABLE-READ"
 }
 
 // discardUnlessIdle discards a connection that may still be in a transaction after a failed commit
@@ -221,7 +233,7 @@ func Pgx[Tx pgxTx[Tag, Row], Options, Tag any, Row pgxRow](handle PgxHandle[Tx, 
 		if err != nil {
 			return tx, nil, err
 		}
-		return tx, &session{pgxExecutor[Tag, Row](tx), tx.Commit, tx.Rollback}, nil
+		return tx, &session{pgxExecutor[Tag, Row](tx), tx.Commit, tx.Rollback, false}, nil
 	}
 	return Database[Tx]{source{handle, Postgres, isPool, pgxExecutor[Tag, Row](handle)}, begin}
 }

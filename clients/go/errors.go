@@ -28,7 +28,7 @@ var (
 	// another worker can take over.
 	ErrHandOver = errors.New("leasehold: the partition is being handed over")
 	// ErrNested means that a call used a hold's context to wait for that hold's own key, or to start
-	// a job with that key.
+	// a job with that key. It also means that a [Transaction] keeps the key in an incompatible mode.
 	ErrNested = errors.New("leasehold: locks are not reentrant")
 	// ErrDeadlock means that a wait with [FailOnDeadlock] was part of a deadlock.
 	ErrDeadlock = errors.New("leasehold: deadlock")

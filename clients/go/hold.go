@@ -45,6 +45,13 @@ type Hold struct {
 	storesMessages bool        // see Config.FailureMessages
 	isContextUsed  atomic.Bool // the work has used the context, so it may notice a loss
 
+	isOutsideEffect bool         // job runs only; see OutsideEffect
+	transactions    atomic.Int32 // the number of open transactions under this hold's context
+
+	// A hold inside a transaction has no lease of its own, and borrows keys that the transaction keeps.
+	lender   *scope
+	borrowed []*keptKey
+
 	endOnce  sync.Once
 	ended    chan struct{} // job runs only; closed when end has finished
 	result   error
@@ -87,6 +94,14 @@ func (h *Hold) Remaining() time.Duration {
 	h.mu.Lock()
 	left, err := h.deadline.leftAt(time.Now()), h.err
 	h.mu.Unlock()
+	for i, k := range h.borrowed {
+		if own := k.lease.Remaining(); own == 0 {
+			h.lose(k.lease.loss.cause)
+			return 0
+		} else if i == 0 || own < left {
+			left = own
+		}
+	}
 	if err == nil && left > 0 {
 		return left
 	}
@@ -139,7 +154,19 @@ func (e *lostError) Unwrap() []error { return []error{ErrLost, e.cause} }
 // If the store or the child process does not respond, the release continues in the background, and
 // at worst the lock expires after its TTL. Release does not report this as an error, because the
 // work was protected up to the call.
+//
+// Inside a [Transaction], the lock itself is kept until the transaction ends.
 func (h *Hold) Release() error {
+	if h.lender != nil {
+		h.endOnce.Do(func() {
+			h.result = h.Err()
+			h.lose(errReleased)
+			if err := h.lender.handBack(h.borrowed); h.result == nil {
+				h.result = err
+			}
+		})
+		return h.result
+	}
 	return h.end(false, func(began time.Time) (err error) {
 		for _, number := range h.numbers {
 			if h.pipe.callToEnd(onHold("release", number), began, acceptRelease) == errNoLongerHeld {

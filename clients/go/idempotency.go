@@ -31,6 +31,7 @@ import (
 //   - [ErrInProgress] if another caller is still processing the key when the [Wait] timeout
 //     elapses.
 //   - [ErrPayloadMismatch] if the key was used with a different [Payload].
+//   - [ErrTransaction] inside a [Transaction], unless you pass [OutsideEffect].
 //   - [ErrLost] if the work may not have been recorded, so another caller may repeat it.
 //   - [ErrNoResult] if the work is done, but its result cannot be encoded in [MaxResultBytes] or
 //     cannot be decoded. The caller that ran the work gets the result along with this error, and

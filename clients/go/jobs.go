@@ -47,6 +47,7 @@ func (s *Skip) Unwrap() error { return ErrSkipped }
 //   - [ErrJobFailed] if the job has already failed and has no [Retries] left.
 //   - [ErrJobMissed] if the job is not done and is not allowed to start, as with [NoLaterThan].
 //   - [ErrNested] if the caller already holds key.
+//   - [ErrTransaction] inside a [Transaction], unless you pass [OutsideEffect].
 //   - [ErrLost] if the outcome may not have been recorded, so another client may run the job again.
 func (c *Client) RunJob(ctx context.Context, key string, schedule Option, work func(ctx context.Context, fence uint64) error, options ...Option) (ran bool, err error) {
 	ran, err = c.runJob(ctx, begin(key), append([]Option{schedule}, options...), work)
@@ -110,7 +111,7 @@ func (c *Client) runJob(ctx context.Context, r *request, options []Option, work 
 			_ = h.Release()
 			return err
 		case err == nil:
-			return (&Run{h}).Succeed()
+			return (&Run{h}).record(true, nil, "")
 		default:
 			return err
 		}
@@ -167,7 +168,15 @@ func notifySkip(err error, options []Option) {
 // Succeed records the run as successful and releases the lock. It works even while the client is
 // closing. It returns [ErrLost] if the result may not have been recorded, in which case another
 // client may run the job again.
-func (r *Run) Succeed() error { return r.record(true, nil, "") }
+//
+// While a [Transaction] that uses the run's context is open, Succeed returns [ErrTransaction] and the
+// run continues, unless it was started with [OutsideEffect].
+func (r *Run) Succeed() error {
+	if r.transactions.Load() > 0 && !r.isOutsideEffect {
+		return jobInsideError(r.Key())
+	}
+	return r.record(true, nil, "")
+}
 
 // Fail records the run as failed with the given exit code, and releases the lock. It returns the
 // same errors as [Run.Succeed].

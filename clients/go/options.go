@@ -24,6 +24,7 @@ const Forever time.Duration = math.MaxInt64
 
 // Wait sets how long a call waits. Zero makes a single attempt. The default is [Forever] for locks,
 // pools, elections, idempotency keys and [Client.Migrate], and zero for other jobs and rate limits.
+// For a lock inside a [Transaction], it is 30 seconds.
 func Wait(d time.Duration) Option {
 	if d == Forever {
 		return Option{waitOps, "wait_ms", nil}
@@ -77,6 +78,10 @@ type request struct {
 	hold    int64
 	fields  []field
 	isID    bool // key is an idempotent transaction's id
+
+	// These only matter inside a transaction, and are not sent.
+	isReleasedAtOnce, isOutsideEffect, hasWaitOption bool
+	isWaitImplied                                    bool // wait_ms is the default inside a transaction
 }
 
 // A field is a request parameter. It is omitted if its value is nil.
@@ -136,7 +141,14 @@ func (r *request) apply(options []Option) error {
 		if err, isBad := option.value.(error); isBad {
 			return err
 		}
-		if option.name != "on_skip" {
+		switch option.name {
+		case "on_skip":
+		case "until_commit":
+			r.isReleasedAtOnce = option.value == false
+		case "outside_effect":
+			r.isOutsideEffect = true
+		default:
+			r.hasWaitOption = r.hasWaitOption || option.name == "wait_ms"
 			r.set(option.name, option.value)
 		}
 	}

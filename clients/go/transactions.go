@@ -37,6 +37,11 @@ import (
 // transaction is rolled back. If it returns nil, the transaction is committed even if ctx was
 // canceled, and only the driver's own timeouts limit the commit.
 //
+// A lock that is taken with the work's context is kept until the transaction ends, unless you pass
+// [UntilCommit]. The work can take it again, and losing it rolls back the transaction. On MySQL under
+// REPEATABLE READ, such a lock returns [ErrTransaction]. So does an idempotency key or a job on any
+// database, unless you pass [OutsideEffect].
+//
 // In addition to errors from work, the driver and [Client.Acquire], Transaction returns:
 //   - [ErrStale] if a fencing token was rejected or a lock was lost before the commit. The call did
 //     not commit, and can be retried.
@@ -109,6 +114,7 @@ type transaction struct {
 	ids    []string // at most one
 	keys   []string // sorted
 	holds  []*Hold
+	scope  *scope
 	fences map[string]uint64
 	values map[string]string // SQL statement parameters, by name
 }
@@ -187,6 +193,9 @@ func (db Database[Tx]) transact(ctx context.Context, c *Client, t *transaction, 
 	}
 	defer c.callbacks.Done()
 	return t.reserve(ctx, func() error {
+		if t.scope, err = newScope(ctx, c, append(t.otherKeys(), t.ids...)); err != nil {
+			return err
+		}
 		defer t.release()
 		ctx, err := t.lock(ctx, c, options)
 		if err == nil {
@@ -199,7 +208,13 @@ func (db Database[Tx]) transact(ctx context.Context, c *Client, t *transaction, 
 		if err != nil {
 			return t.resolveCancellation(ctx, t.classify("before", "", err))
 		}
+		for h := t.holds[0].outer; h != nil; h = h.outer {
+			h.transactions.Add(1)
+			defer h.transactions.Add(-1)
+		}
+		t.scope.readsSnapshot = s.readsSnapshot
 		return t.complete(ctx, s, func() error {
+			ctx := context.WithValue(ctx, scopeKey{}, t.scope)
 			return work(context.WithValue(ctx, transactionKey{t.handle}, t.holds[0]), tx, maps.Clone(t.fences))
 		})
 	})
@@ -261,7 +276,10 @@ func (t *transaction) lock(ctx context.Context, c *Client, options []Option) (co
 		if r.isID && len(keys) > 0 { // the wait for the keys must not count against MaxHold
 			own = slices.DeleteFunc(slices.Clone(own), func(o Option) bool { return o.name == "max_hold_ms" })
 		}
-		h, err := c.requestHold(ctx, ctx, r, own)
+		if err := r.apply(own); err != nil {
+			return ctx, err
+		}
+		h, err := c.requestLease(ctx, ctx, r)
 		if r.isID && errors.Is(err, ErrNotAcquired) {
 			err = fmt.Errorf("%w: the work for %q is still running and may fail, so retry later: %w", ErrInProgress, r.key, err)
 		}
@@ -285,6 +303,7 @@ func (t *transaction) lock(ctx context.Context, c *Client, options []Option) (co
 // release ignores lost locks, because reporting one after a commit would make the caller repeat the
 // work.
 func (t *transaction) release() {
+	t.scope.end()
 	for i := len(t.holds) - 1; i >= 0; i-- {
 		_ = t.holds[i].Release()
 	}
@@ -306,7 +325,7 @@ func (t *transaction) complete(ctx context.Context, s *session, work func() erro
 		return t.newError("lost", "", "", loss)
 	}
 	err = work()
-	if loss := t.loss(); loss != nil && (err == nil || isCancellation(err) || errors.Is(err, context.Cause(ctx))) {
+	if loss := t.loss(); loss != nil && (err == nil || isCancellation(err) || errors.Is(err, ErrLost) || errors.Is(err, context.Cause(ctx))) {
 		return t.verify(uncanceled, s, loss)
 	}
 	if err != nil {
@@ -328,7 +347,7 @@ func (t *transaction) loss() error {
 			return err
 		}
 	}
-	return nil
+	return t.scope.loss()
 }
 
 // verify returns the error for a lock that was lost during the work. It first checks that the
