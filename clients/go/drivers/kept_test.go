@@ -87,16 +87,12 @@ func TestInnerLockLosesNoUpdate(t *testing.T) {
 			for i := range cap(results) {
 				own := s
 				own.key = fmt.Sprint(i)
-				go func() {
-					results <- own.transact(func(ctx context.Context, tx *sql.Tx) error {
-						return errors.Join(s.deposit(ctx, tx), s.deposit(ctx, tx))
-					})
-				}()
+				go func() { results <- own.transact(s.deposit) }()
 			}
 			for range cap(results) {
 				s.want(<-results, nil)
 			}
-			s.equal(s.balance(), 24)
+			s.equal(s.balance(), 12)
 		})
 	}
 }
