@@ -107,7 +107,15 @@ fn write(args: &FenceWrite, output: Output) -> exit::Result {
 
 /// Runs the producer of `target`'s new contents, and returns them if it succeeds.
 fn output_of(program: &OsString, arguments: &[OsString], target: &Path) -> Result<File, Failure> {
-    let producer = Command::new(program).args(arguments).stdout(Stdio::piped()).spawn();
+    /// `ENOEXEC` on Unix, which a script without a `#!` line causes.
+    const NOT_A_BINARY: i32 = 8;
+    let spawn = |command: &mut Command| command.args(arguments).stdout(Stdio::piped()).spawn();
+    let producer = match spawn(&mut Command::new(program)) {
+        Err(error) if BACKEND != Backend::Windows && error.raw_os_error() == Some(NOT_A_BINARY) => {
+            spawn(Command::new("/bin/sh").args(["-c", r#"exec "$0" "$@""#]).arg(program))
+        }
+        started => started,
+    };
     let mut producer = producer.map_err(|error| cannot_start(program, &error))?;
     let contents =
         spool(producer.stdout.take().ok_or_else(|| io::Error::other("no pipe"))?, target);
