@@ -32,7 +32,7 @@ fn a_command_that_gives_a_result_after_a_signal_is_done() {
 fn a_result_from_before_the_signal_does_not_finish_the_work() {
     let lab = Lab::new();
     for (signal, on_signal) in
-        [("TERM", ":"), ("HUP", "echo stopping"), ("TERM", "echo 1 > $LEASEHOLD_RESULT")]
+        [("TERM", "true"), ("HUP", "echo stopping"), ("TERM", "echo 1 > $LEASEHOLD_RESULT")]
     {
         let script = format!(
             "exec > $LEASEHOLD_RESULT; trap '{on_signal}; exit 0' {signal}; echo started; \
