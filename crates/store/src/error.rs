@@ -221,7 +221,11 @@ impl Error {
     #[doc(hidden)]
     pub fn is_rejected_login(&self) -> bool {
         let mut causes = std::iter::successors(std::error::Error::source(self), |it| it.source());
-        causes.any(<dyn std::error::Error>::is::<LoginRejected>)
+        // A `Failure` passes its source on inside an `Arc`.
+        causes.any(|cause| {
+            let shared = cause.downcast_ref::<Arc<dyn std::error::Error + Send + Sync>>();
+            shared.is_some_and(|it| it.is::<LoginRejected>())
+        })
     }
 
     /// Returns the store where the error occurred, without its password.
