@@ -294,7 +294,8 @@ impl Handle {
                     return handle.error(error.kind(), attempt, detail).because(error);
                 }
                 StoreStatus::Quarantine(left) => return handle.quarantined(attempt, left),
-                StoreStatus::NoResponse => silent = true,
+                // Another task may have asked for one of several keys a moment ago.
+                StoreStatus::NoResponse(time) => silent |= time >= HEALTHY_LATENCY.min(wait / 2),
                 StoreStatus::Responding => answered = true,
             }
         }

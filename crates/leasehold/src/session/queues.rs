@@ -74,7 +74,8 @@ struct Waiter {
 /// A key's last known status, for queued tasks, which do not query the store themselves.
 #[derive(Debug)]
 enum KeyStatus {
-    NoResponse,
+    /// The store has not responded since the first task asked for the key, at this time.
+    NoResponse(Moment),
     /// The store is responding, but the holder is not known yet.
     Responding,
     /// Other claims are ahead in the store's queue. Boxed because a client may hold 100,000 keys.
@@ -85,7 +86,8 @@ enum KeyStatus {
 
 #[derive(Debug)]
 pub(super) enum StoreStatus {
-    NoResponse,
+    /// For this long.
+    NoResponse(Duration),
     Responding,
     /// Only a quarantine, with this much time left, blocks the key.
     Quarantine(Duration),
@@ -236,7 +238,7 @@ impl Queues {
 
     pub(super) fn store_status(&self, key: &Key) -> Option<StoreStatus> {
         Some(match &self.by_key.lock().get(key)?.status {
-            KeyStatus::NoResponse => StoreStatus::NoResponse,
+            KeyStatus::NoResponse(at) => StoreStatus::NoResponse(clock::now().since(*at)),
             KeyStatus::Responding | KeyStatus::HeldLocally(..) => StoreStatus::Responding,
             KeyStatus::Behind(ahead) => {
                 ahead.quarantine().map_or(StoreStatus::Responding, StoreStatus::Quarantine)
@@ -329,10 +331,10 @@ impl Waiter {
 }
 
 impl KeyTasks {
-    const fn new(queue: Queue<Waiter>) -> Self {
+    fn new(queue: Queue<Waiter>) -> Self {
         Self {
             queue,
-            status: KeyStatus::NoResponse,
+            status: KeyStatus::NoResponse(clock::now()),
             timer: None,
             waiter_check: None,
             handoffs: 0,
@@ -351,7 +353,7 @@ impl KeyTasks {
     fn ahead(&self, owner: &Note, before: usize) -> Option<Ahead> {
         let before = u32::try_from(before).unwrap_or(u32::MAX);
         match &self.status {
-            KeyStatus::NoResponse | KeyStatus::Failing(_) => None,
+            KeyStatus::NoResponse(_) | KeyStatus::Failing(_) => None,
             KeyStatus::Responding => Some(Ahead::default()),
             KeyStatus::Behind(ahead) => {
                 let mut ahead = Ahead::clone(ahead);

@@ -97,7 +97,7 @@ impl Queues {
             let tasks = by_key.get(key)?;
             let polls = match tasks.status {
                 // Do not add load to a failing store.
-                KeyStatus::NoResponse | KeyStatus::Failing(_) => return None,
+                KeyStatus::NoResponse(_) | KeyStatus::Failing(_) => return None,
                 KeyStatus::Behind(_) => !has_line,
                 KeyStatus::Responding | KeyStatus::HeldLocally(..) => false,
             };
