@@ -105,6 +105,10 @@ where
             .collect::<Vec<_>>()
             .join("; ");
         let one = failures.len() == 1;
+        // The source marks a rejected login, after which a rate limiter must not fail open.
+        let is_rejected = |one: &&Self| (*one).clone().into_error("log in").is_rejected_login();
+        let rejected = failures.iter().map(|(_, one)| one).find(is_rejected);
+        let source = rejected.and_then(|one| one.source.clone());
         let transient = failures.iter().position(|(_, one)| one.kind == ErrorKind::Unavailable);
         let Some((_, failure)) = failures.into_iter().nth(transient.unwrap_or(0)) else {
             return Self::new(ErrorKind::Invalid, "the URL has no host");
@@ -113,7 +117,7 @@ where
             return failure;
         }
         let detail = format!("none of the servers in the URL can be used: {of_all}");
-        Self { detail, source: None, ..failure }
+        Self { detail, source, ..failure }
     }
 
     /// Combines the failures of two attempts that differed only in TLS mode.
