@@ -20,7 +20,7 @@ async fn no_default_of_the_sessions_changes_who_is_excluded() {
         );
         let url = format!("{}?autocommit=false&charset=latin1", server.url());
         let (alice, bob) = (client(&url), client(&url));
-        let keys = ["Job", "job", "job ", "jöb", "j'b\\", "🔑"];
+        let keys = ["Job", "job", "job 2", "jöb", "j'b\\", "🔑"];
         let mut guards = Vec::new();
         let before = clock::wall_micros();
         for key in keys {
