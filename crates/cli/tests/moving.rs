@@ -116,9 +116,9 @@ fn a_move_refuses_locks_and_newer_records_and_may_be_killed() {
         assert!(refused.code == Some(75) && refused.stderr.contains("\"busy\""), "{refused:?}");
         lab.run(&["unfreeze", "busy"]);
     }
-    let killed = old.start(&["move", "--rehearsal", "--to", &new.store()]);
-    eventually("the probe", || {
-        server.cli(&["KEYS", "*:leasehold:transfer"]).contains("meta").then_some(())
+    let killed = old.start(&["move", "--final", "--to", &new.store()]);
+    eventually("the closing", || {
+        server.cli(&["KEYS", "*:leasehold:closed"]).contains("closed").then_some(())
     });
     killed.signal("KILL");
     drop(killed.finish());

@@ -37,7 +37,8 @@ fn redis_urls_of_other_clients_reach_the_same_lock() {
             let done = try_lock(url, &[]);
             assert_eq!(done.code, Some(code), "{url}: {done:?}");
         }
-        Lab::patient(format!("redis://:sesame=@{host}/2")).run(&["acquire", "k", "--ttl=10m"]);
+        let lab = Lab::patient(format!("redis://:sesame=@{host}/2"));
+        assert_eq!(lab.run(&["acquire", "k", "--try", "--ttl=10m"]).code, Some(code));
     }
 }
 

@@ -26,7 +26,7 @@ use crate::clock;
 
 pub(crate) const CLOSED: &str = "leasehold:closed";
 pub(crate) const CLOSED_KIND: &str = "closed/1";
-const ATTEMPT: &str = "use the store";
+const ATTEMPT: &str = "lock";
 
 const VALIDITY: Duration = Duration::from_secs(10);
 /// A busy client reads again at this age, so that its requests never wait for the read.
@@ -213,13 +213,13 @@ impl Reader {
         };
         let rejection = match written.map(|it| serde_json::from_slice::<Closed>(&it.value)) {
             Some(Ok(closed)) if closed.excludes(&self.layout) => Some(format!(
-                "it is closed, because its clients have moved to {}. Use that URL. If the move was \
-                 interrupted, repeat it, or cancel it with `leasehold move --reopen`",
+                "the store is closed, because its clients have moved to {}. Use that URL. If the \
+                 move was interrupted, repeat it, or cancel it with `leasehold move --reopen`",
                 printable(&closed.to)
             )),
             Some(Err(_)) => Some(format!(
-                "it may be closed, because the record {CLOSED} is corrupt or was written by a \
-                 newer version of leasehold. Check the URL, and upgrade leasehold"
+                "the store may be closed, because the record {CLOSED} is corrupt or was written \
+                 by a newer version of leasehold. Check the URL, and upgrade leasehold"
             )),
             _ => None,
         };
