@@ -42,7 +42,8 @@ fn a_job_fails_without_permission_to_read_its_pause() {
     let redis = Redis::start();
     pause(&Lab::patient(redis.url()));
     // These patterns match every key that the job needs, except those ending in `:pause:report`.
-    let rules = "ACL SETUSER app on >secret &* +@all ~report ~*[^s]?:report ~*leasehold:[^p{]*";
+    let rules = "ACL SETUSER app on >secret &* +@all ~report ~*[^s]?:report ~*leasehold:[^p{]* \
+                 ~*}:due ~*}:life*";
     redis.cli(&rules.split(' ').collect::<Vec<_>>());
     assert_nothing_runs(&Lab::patient(redis.url_as("app", "secret")), 77, "Grant this client");
 }
