@@ -19,6 +19,7 @@ use tokio::task::JoinHandle;
 
 use super::inbox::{QuorumHold, SPLIT_VOTE_BACKOFF};
 use super::quorum::{Quorum, Responses, release_on};
+use super::restart::BRIEF_QUARANTINE;
 use super::view::View;
 use super::votes::Vote;
 use super::wire::{self, Server, Tenure};
@@ -49,7 +50,7 @@ type KeepVotes = watch::Receiver<Option<bool>>;
 ///
 /// Concurrent clients can split the vote so that none wins. A waiter retries later anyway, but a
 /// non-waiting claim would be rejected although the key is free. It is therefore retried here, for
-/// at most one request timeout.
+/// at most one request timeout. It also waits for the brief quarantine of new servers.
 ///
 /// Dropping the future releases the attempt's votes, including any that arrive later.
 pub(super) async fn attempt(
@@ -58,10 +59,20 @@ pub(super) async fn attempt(
     claim: &Claim,
     enter: Enter,
 ) -> Result<AttemptOutcome> {
-    let until = clock::now() + quorum.server_timeout(terms.ttl(), 4);
-    let mut splits = None;
+    let (began, timeout) = (clock::now(), quorum.server_timeout(terms.ttl(), 4));
+    let (mut until, mut splits) = (began + timeout, None);
     loop {
-        let outcome = attempt_once(quorum, terms, claim, enter).await?;
+        let outcome = attempt_once(quorum, terms, claim, enter).await;
+        if outcome.is_err()
+            && clock::now().since(began) < BRIEF_QUARANTINE * 2
+            && let Some(left) =
+                quorum.servers.iter().filter_map(|it| it.restart.almost_over()).max()
+        {
+            tokio::time::sleep(left).await;
+            until = clock::now() + timeout;
+            continue;
+        }
+        let outcome = outcome?;
         let is_split = enter == Enter::Try
             && matches!(&outcome, AttemptOutcome::Contended(view, _) if view.holder().is_none());
         if !is_split {

@@ -1,15 +1,17 @@
 //! Decides how long a server abstains from voting because it may have lost votes in a restart.
 //!
 //! The `quarantine` option sets that time explicitly. Otherwise, a server without an append-only
-//! file abstains until it has been running for [`DEFAULT_QUARANTINE`]. A restart closes every
-//! connection, so each connection reads the uptime only once.
+//! file abstains until it has been running for [`DEFAULT_QUARANTINE`], or only briefly if all servers
+//! have just started. A restart closes every connection, so each connection reads the uptime only
+//! once.
 
 use std::sync::{Arc, LazyLock, Weak};
 use std::time::Duration;
 
+use futures::future::join_all;
 use leasehold_core::Moment;
 use leasehold_redis::wire::scripts::Script;
-use leasehold_redis::wire::{Failure, Live, decode};
+use leasehold_redis::wire::{Connection, Failure, Live, decode};
 use leasehold_store::clock;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
@@ -17,6 +19,11 @@ use tokio::sync::OnceCell;
 /// Outlasts a lease with the default TTL, and a counter that was ahead of the server's clock. The
 /// holder of a longer lease renews as soon as its connection closes, and so learns of a loss.
 const DEFAULT_QUARANTINE: Duration = Duration::from_secs(30);
+
+/// Servers that all start together are usually new, as in a CI job. If they crashed together instead,
+/// this is long enough for a connected holder to learn of its loss.
+pub(super) const BRIEF_QUARANTINE: Duration = Duration::from_secs(2);
+const MAX_START_SPREAD: Duration = Duration::from_secs(10);
 
 static UPTIME: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("scripts/uptime.lua")));
 
@@ -36,14 +43,20 @@ impl RestartGuard {
     pub(super) async fn read(
         &self,
         live: &Arc<Live>,
+        all: &[Arc<Connection>],
         is_explicit: bool,
     ) -> Result<Option<Duration>, Failure> {
         if is_explicit {
             return Ok(self.known(live));
         }
         let (now, end) = (clock::now(), self.end(live));
-        let read = || Box::pin(read_end(live));
+        let read = || Box::pin(read_end(live, all));
         Ok(left(*end.get_or_try_init(read).await?, now))
+    }
+
+    /// The time left if the quarantine is about to end, so that even a try-lock can wait for it.
+    pub(super) fn almost_over(&self) -> Option<Duration> {
+        left(*self.0.lock().1.get()?, clock::now()).filter(|left| *left <= BRIEF_QUARANTINE)
     }
 
     fn end(&self, live: &Arc<Live>) -> Arc<OnceCell<Moment>> {
@@ -55,12 +68,27 @@ impl RestartGuard {
     }
 }
 
-async fn read_end(live: &Live) -> Result<Moment, Failure> {
-    let uptime: Option<u64> = decode(live.wire.run(&UPTIME, &[""; 0], &[""; 0]).await?)?;
+async fn read_end(live: &Live, all: &[Arc<Connection>]) -> Result<Moment, Failure> {
+    let Some(own) = uptime(live).await?.filter(|uptime| *uptime < DEFAULT_QUARANTINE) else {
+        return Ok(Moment::ORIGIN);
+    };
+    let each = join_all(all.iter().map(|server| server.request(async |live| uptime(&live).await)));
+    let uptimes: Option<Vec<_>> = each.await.into_iter().map(|uptime| uptime.ok()?).collect();
+    let range = uptimes.and_then(|each| Some((*each.iter().min()?, *each.iter().max()?)));
+    let left = match range {
+        Some((newest, oldest)) if oldest <= newest + MAX_START_SPREAD => {
+            BRIEF_QUARANTINE.saturating_sub(newest)
+        }
+        _ => DEFAULT_QUARANTINE.saturating_sub(own),
+    };
+    Ok(if left.is_zero() { Moment::ORIGIN } else { clock::now() + left })
+}
+
+/// Returns `None` if the server keeps its votes in a restart, or does not say.
+async fn uptime(live: &Live) -> Result<Option<Duration>, Failure> {
+    let seconds: Option<u64> = decode(live.wire.run(&UPTIME, &[""; 0], &[""; 0]).await?)?;
     // The uptime is a difference of whole seconds, so it may be a second too high.
-    let uptime = uptime.map(|seconds| Duration::from_secs(seconds.saturating_sub(1)));
-    let left = uptime.and_then(|uptime| DEFAULT_QUARANTINE.checked_sub(uptime));
-    Ok(left.map_or(Moment::ORIGIN, |left| clock::now() + left))
+    Ok(seconds.map(|seconds| Duration::from_secs(seconds.saturating_sub(1))))
 }
 
 fn left(end: Moment, now: Moment) -> Option<Duration> {

@@ -16,8 +16,7 @@ pub enum Vote {
     Denied,
     /// The server was unreachable or returned an error. Contains the reason.
     Failed(String),
-    /// The server is abstaining temporarily, because it may have lost votes. Contains the reason,
-    /// and only occurs with the `quarantine` option.
+    /// The server is abstaining temporarily, because it may have lost votes. Contains the reason.
     Quarantined(String),
     /// The server did not respond within this time.
     Silent(Duration),

@@ -60,7 +60,7 @@ pub(super) struct Server {
     pub(super) name: String,
     connection: Arc<Connection>,
     all_connections: Arc<[Arc<Connection>]>,
-    restart: RestartGuard,
+    pub(super) restart: RestartGuard,
     /// The queue of this server's release retry task. Closed if no such task is running.
     pub(super) missed: Mutex<Sender<MissedRelease>>,
 }
@@ -220,7 +220,7 @@ impl Server {
     }
 
     async fn quarantine(&self, live: &Arc<Live>) -> Result<Option<Duration>, Failure> {
-        self.restart.read(live, self.config().quarantine.is_some()).await
+        self.restart.read(live, &self.all_connections, self.config().quarantine.is_some()).await
     }
 
     /// Restores a vote on a server that lost it, even during a quarantine. A majority must have

@@ -28,6 +28,23 @@ async fn a_server_without_persistence_abstains_after_a_restart() {
     assert!(held.check().is_err() && next.fence() > held.fence());
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn servers_that_start_together_abstain_only_briefly() {
+    let servers = Redis::options().config("appendonly", "no").start_quorum(3);
+    let url = format!("{}?timeout=10s", servers.url());
+    let lock = async || {
+        let client = Client::builder().url(&url).ttl(Duration::from_mins(2)).build().unwrap();
+        client.mutex("k").unwrap().try_lock().await.unwrap().expect("the key is free")
+    };
+    let held = lock().await;
+    servers.iter().for_each(Redis::kill);
+    servers.iter().for_each(Redis::start_again);
+    let next = lock().await;
+    assert!(next.fence() > held.fence());
+    // Its next regular renewal is 40 s away.
+    tokio::time::timeout(Duration::from_secs(20), held.lost()).await.unwrap();
+}
+
 async fn until_renewed(guard: &Guard) {
     let before = guard.deadline();
     until("it is renewed or lost", || guard.deadline() > before || guard.check().is_err()).await;
