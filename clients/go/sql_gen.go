@@ -507,5 +507,5 @@ var transactionRules = sqlRules{
 	100,
 	604_800_000,
 	315_619_200_000,
-	"(?:^|[/:])(?:None|undefined|null|<nil>|%!s\\(<nil>\\)|\\[object [^/:]*\\])$|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|(?:[^/]{4})*[^/]{0,2})/$",
+	"(?:^|[/:])(?:null|NaN|Optional\\.empty|\\[object [^/:]*\\])$|(?:^|[/:_=-])(?:None|undefined|\\[object Object\\])$|<nil>\\)?$| object at 0x|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|(?:[^/]{4})*[^/]{0,2})/$",
 }

@@ -755,9 +755,11 @@ const SQL_RULES = {
   minKeepMs: 100,
   defaultKeepMs: 604_800_000,
   maxKeepMs: 315_619_200_000,
-  missingIdPattern: "(?:^|[/:])(?:None|undefined|null|<nil>|%!s\\(<nil>\\)|\\[object "
-    + "[^/:]*\\])$|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|"
-    + "(?:[^/]{4})*[^/]{0,2})/$",
+  missingIdPattern: "(?:^|[/:])(?:null|NaN|Optional\\.empty|\\[object "
+    + "[^/:]*\\])$|(?:^|[/:_=-])(?:None|undefined|\\[object "
+    + "Object\\])$|<nil>\\)?$| object at "
+    + "0x|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|(?:[^/]{"
+    + "4})*[^/]{0,2})/$",
 };
 
 module.exports = { SQL_DIALECTS, SQL_PROBLEMS, SQL_RULES };

@@ -601,5 +601,5 @@ pub(super) const RULES: Rules = Rules {
     min_keep_ms: 100,
     default_keep_ms: 604_800_000,
     max_keep_ms: 315_619_200_000,
-    missing_id_pattern: "(?:^|[/:])(?:None|undefined|null|<nil>|%!s\\(<nil>\\)|\\[object [^/:]*\\])$|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|(?:[^/]{4})*[^/]{0,2})/$",
+    missing_id_pattern: "(?:^|[/:])(?:null|NaN|Optional\\.empty|\\[object [^/:]*\\])$|(?:^|[/:_=-])(?:None|undefined|\\[object Object\\])$|<nil>\\)?$| object at 0x|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|(?:[^/]{4})*[^/]{0,2})/$",
 };

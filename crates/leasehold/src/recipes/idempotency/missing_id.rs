@@ -9,7 +9,9 @@ use leasehold_store::error::{ErrorKind, Result};
 use crate::lock::Lock;
 
 /// How Python, JavaScript, Java and Go format a missing value.
-const PLACEHOLDERS: [&str; 5] = ["None", "undefined", "null", "<nil>", "%!s(<nil>)"];
+const PLACEHOLDERS: [&str; 3] = ["None", "undefined", "[object Object]"];
+/// These count only as a whole segment, because `make-email-not-null` is a good name.
+const SEGMENTS: [&str; 3] = ["null", "NaN", "Optional.empty"];
 
 pub(crate) fn reject_missing_id(lock: &Lock) -> Result<()> {
     if !lacks_id(lock.key().as_str()) {
@@ -26,7 +28,13 @@ fn lacks_id(key: &str) -> bool {
     let is_object = last.starts_with("[object ") && last.ends_with(']');
     let prefix_before =
         |separator: char| key.strip_suffix(separator).filter(|it| !it.contains(separator));
-    PLACEHOLDERS.contains(&last)
+    let last_word = last.rsplit(['-', '_', '=']).next().unwrap_or(last);
+    PLACEHOLDERS.contains(&last_word)
+        || SEGMENTS.contains(&last)
+        || key.ends_with("<nil>")
+        || key.ends_with("<nil>)")
+        // Python's default `repr`. The next object often gets the same address.
+        || key.contains(" object at 0x")
         || is_object
         || prefix_before(':').is_some()
         || prefix_before('/').is_some_and(|prefix| !starts_base64(prefix))
