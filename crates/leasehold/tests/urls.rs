@@ -89,7 +89,7 @@ fn the_advice_for_an_option_of_another_client_works() {
         ("redis://h?ssl=require", "rediss://", "rediss://h"),
         ("etcd://h?sslmode=require", "etcds://", "etcds://h"),
         ("zookeeper://h?secure=true", "zookeepers://", "zookeepers://h"),
-        ("postgres://h?ssl=on", "sslmode=require", "postgres://h?sslmode=require"),
+        ("postgres://h?ssl=maybe", "sslmode=require", "postgres://h?sslmode=require"),
         ("postgres://h?tls=require", "called `sslmode`", "postgres://h?sslmode=require"),
         ("rediss://h?cacert=/c", "called `ca`", "rediss://h?ca=/c"),
         ("redis://h?ssl_ca_certs=/c", "rediss:", "rediss://h?ssl_ca_certs=/c"),

@@ -82,6 +82,16 @@ pub fn trimmed(text: &str) -> &str {
     text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{200b}' | '\u{feff}'))
 }
 
+/// Parses `true`, `on`, `yes` or `1`, or their opposites, in any case.
+#[must_use]
+pub fn boolean(text: &str) -> Option<bool> {
+    match text.to_ascii_lowercase().as_str() {
+        "true" | "on" | "yes" | "1" => Some(true),
+        "false" | "off" | "no" | "0" => Some(false),
+        _ => None,
+    }
+}
+
 /// Trims and validates a setting that names something.
 ///
 /// systemd's `EnvironmentFile`, Docker's `--env-file` and crontabs keep the rest of the line as

@@ -320,11 +320,7 @@ impl Settings {
 }
 
 fn parse_on_off(text: &str) -> Result<bool, &'static str> {
-    match text.trim().to_ascii_lowercase().as_str() {
-        "on" | "true" | "yes" | "1" => Ok(true),
-        "off" | "false" | "no" | "0" => Ok(false),
-        _ => Err("expected \"on\" or \"off\""),
-    }
+    leasehold::internal::input::boolean(text.trim()).ok_or("expected \"on\" or \"off\"")
 }
 
 #[cfg(test)]

@@ -151,7 +151,7 @@ fn database(path: &str) -> Result<Option<String>> {
 }
 
 fn bool_option(options: &mut Options, name: &str) -> Result<Option<bool>> {
-    options.read(name, "true or false", |text| text.to_ascii_lowercase().parse().ok())
+    options.read(name, "true or false", leasehold_store::input::boolean)
 }
 
 fn mechanism(options: &mut Options) -> Result<Mechanism> {

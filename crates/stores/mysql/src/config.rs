@@ -281,7 +281,9 @@ fn ssl_mode(address: &Address, tls: &Tls, options: &mut Options) -> Result<SslMo
         let expected: Vec<_> = values.iter().take(5).map(|(value, _)| *value).collect();
         let expected = format!("one of {}", expected.join(", "));
         chosen = chosen.max(options.read(name, &expected, |given| {
-            values.iter().find(|(value, _)| value.eq_ignore_ascii_case(given)).map(|found| found.1)
+            let find = |given: &str| values.iter().find(|it| it.0.eq_ignore_ascii_case(given));
+            let spelled_out = || find(&leasehold_store::input::boolean(given)?.to_string());
+            find(given).or_else(spelled_out).map(|found| found.1)
         })?);
     }
     let mode = match (chosen, &tls.ca) {
@@ -303,7 +305,7 @@ fn allows_cleartext(mode: SslMode, options: &mut Options) -> Result<bool> {
     let mut allows = false;
     for name in CLEARTEXT_OPTIONS {
         allows |=
-            options.read(name, "true or false", |text| text.parse::<bool>().ok())? == Some(true);
+            options.read(name, "true or false", leasehold_store::input::boolean)? == Some(true);
     }
     if allows && mode < SslMode::VerifiedCa {
         return Err(invalid(

@@ -302,7 +302,7 @@ impl Config {
         let accepts_loss =
             options.read("durability", "`none`", |text| (text == "none").then_some(()))?.is_some();
         let shares_keys = options
-            .read("share_keys", "`true` or `false`", |text| text.parse().ok())?
+            .read("share_keys", "`true` or `false`", leasehold_store::input::boolean)?
             .unwrap_or(false);
         let scheme = url.scheme.to_owned();
         let secure = url.secure;

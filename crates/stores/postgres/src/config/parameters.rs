@@ -110,8 +110,8 @@ fn translate_ssl(params: &mut Options, is_jdbc: bool) -> Result<()> {
         params.text("ssl")?
     };
     let is_on = match ssl.map(|text| text.to_ascii_lowercase()).as_deref() {
-        Some("true" | "1") => true,
-        None | Some("false" | "0") => false,
+        Some("true" | "1" | "on" | "yes") => true,
+        None | Some("false" | "0" | "off" | "no") => false,
         // asyncpg uses `ssl` as an alias of `sslmode`.
         Some(mode) if TlsMode::read(mode).is_some() => return params.add("sslmode", mode.into()),
         Some(_) => {

@@ -79,9 +79,7 @@ fn is_among(words: &str, value: &str) -> bool {
 pub fn read_options(url: &mut StoreUrl<'_>, known: &[&'static str]) -> Result<Options> {
     let mut options = with_our_names(url, known)?;
     let expected = "true or false. Remove it, and use rediss:// for TLS";
-    let wants_tls = options.read("ssl", expected, |value| {
-        is_among(TRUE, value).then_some(true).or(is_among(FALSE, value).then_some(false))
-    })?;
+    let wants_tls = options.read("ssl", expected, leasehold_store::input::boolean)?;
     let has_tls = TLS_SCHEMES.iter().any(|(_, secure)| *secure == url.scheme);
     if wants_tls.is_some_and(|wants_tls| wants_tls != has_tls) {
         let schemes = TLS_SCHEMES.iter().find(|(plain, _)| *plain == url.scheme);
