@@ -16,6 +16,7 @@ use leasehold_store::clock;
 
 use super::arg_buffer::ArgBuffer;
 use super::confirm::Confirm;
+use super::servers::MAX_OUTWAIT;
 use super::session::SessionTerms;
 use super::wire::scripts::{self, Script};
 use super::wire::{BRIEF_QUARANTINE, Failure, FailureExt as _, answers};
@@ -253,12 +254,15 @@ impl Redis {
                 Ok(head)
             })
         };
-        let head = query().await?;
-        match head.line.quarantine.filter(|_| self.servers.config().quarantine.is_none()) {
-            Some(left) => tokio::time::sleep(left).await,
-            None => return Ok(head),
+        let until = clock::now() + MAX_OUTWAIT;
+        loop {
+            let head = query().await?;
+            let is_brief = self.servers.config().quarantine.is_none() && clock::now() < until;
+            match head.line.quarantine.filter(|_| is_brief) {
+                Some(left) => tokio::time::sleep(left).await,
+                None => return Ok(head),
+            }
         }
-        query().await
     }
 
     pub(super) async fn has_waiters(&self, key: &Key) -> Result<bool, Failure> {

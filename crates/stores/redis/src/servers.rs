@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use leasehold_core::slot::slot;
 use leasehold_core::{Claim, Key};
+use leasehold_store::clock;
 
 use super::cluster::{Cluster, Purpose};
 use super::config::{Config, Location};
@@ -18,8 +19,11 @@ use super::wire::{Connection, Failure, FailureExt as _, Route};
 /// Renewing this many claims takes the server about a millisecond.
 pub(super) const RENEW_BATCH: usize = 256;
 
-/// The longest that a brief quarantine can seem to last, with the allowance for drift.
+/// The longest that a brief quarantine has left at any time.
 pub(super) const MAX_BRIEF_QUARANTINE: Duration = Duration::from_secs(2);
+
+/// How long a read waits for a brief quarantine that keeps being extended.
+pub(super) const MAX_OUTWAIT: Duration = Duration::from_secs(6);
 
 #[derive(Debug)]
 pub(super) enum Servers {
@@ -88,10 +92,13 @@ impl Servers {
             let route = Route::to(live);
             route.probe().await.map(|()| route.quarantine())
         };
-        let each = join_all(servers.iter().map(|server| server.request(left))).await;
-        let longest = each.into_iter().flatten().max().unwrap_or_default();
-        if !longest.is_zero() {
-            tokio::time::sleep(longest).await;
+        let until = clock::now() + MAX_OUTWAIT;
+        while clock::now() < until {
+            let each = join_all(servers.iter().map(|server| server.request(left))).await;
+            match each.into_iter().flatten().max().filter(|longest| !longest.is_zero()) {
+                Some(longest) => tokio::time::sleep(longest).await,
+                None => return,
+            }
         }
     }
 

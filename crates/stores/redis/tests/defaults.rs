@@ -125,6 +125,27 @@ async fn holds_outlast_a_planned_failover() {
     the_holds_outlast(&servers.url(), fails_over).await;
 }
 
+/// Bob starts the quarantine, and asks again before Alice can.
+#[tokio::test]
+async fn a_stalled_server_prolongs_its_quarantine() {
+    let server = Redis::start();
+    let proxy = Proxy::before(server.port());
+    let (alice, held) = (Node::new(&server.url_on(proxy.port())).await, claim("k"));
+    alice.acquire(&held).await;
+    proxy.set(Mode::Refuse);
+    server.restart(Memory::Lost);
+    let bob = Node::new(&server.url()).await;
+    server.pause();
+    // sleep: longer than the quarantine.
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    server.resume();
+    let newcomer = Node::new(&server.url()).await;
+    proxy.set(Mode::Forward);
+    for node in [&newcomer, &bob] {
+        assert_eq!(ahead(node.attempt(&claim("k")).await).holder.unwrap().claim, Some(held.id));
+    }
+}
+
 /// Another client may have held the lock since the quarantine ended.
 #[tokio::test]
 async fn a_holder_that_misses_the_quarantine_learns_of_its_loss() {

@@ -6,6 +6,10 @@ now = micros()
 if redis.call('EXISTS', KEYS[7]) == 1 or look() then return 0 end
 local claim, ttl, ours, ends = ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3]), tonumber(ARGV[4])
 
+-- A brief quarantine lasts until its pulse is deleted (life.lua), which a stall can delay past `ends`.
+local is_open = ms < ends
+if LIFE then is_open = redis.call('EXISTS', LIFE .. ':pulse') == 1 end
+
 local function restore()
   local entry = {
     expiry = ms + ttl, ttl = ttl, units = tonumber(ARGV[6]), limit = tonumber(ARGV[7]),
@@ -20,13 +24,13 @@ local function restore()
   end
   if holds_mutex(claim) or known and known.fence > 0 then
     -- Stale data may still have the claim's short lease as a waiter.
-    if ms < ends then
+    if is_open then
       if known then refresh(claim, known, ttl) else extend(ARGV[2]) end
     end
     return 1
   end
   -- After the quarantine, another client may have held the lock in the meantime.
-  if ms >= ends or stranger then return 0 end
+  if not is_open or stranger then return 0 end
   -- If two holds conflict, the earlier one ended before the later one began. It is only here because
   -- its owner restored it without knowing that, or because the data is stale. The later hold
   -- therefore wins, whichever was restored first.

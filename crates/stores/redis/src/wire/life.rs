@@ -14,12 +14,15 @@ use leasehold_core::Moment;
 use leasehold_core::slot::{SLOTS, tag_of_slot};
 use leasehold_store::clock;
 use parking_lot::Mutex;
+use tokio_util::task::AbortOnDropHandle;
 
 use super::super::config::{Config, Location};
 
-/// The quarantine without the `quarantine` option. With the allowance for drift, it delays a lock by
-/// less than two seconds.
+/// The quarantine without the `quarantine` option. It lasts longer if the server stalls.
 pub(in super::super) const BRIEF_QUARANTINE: Duration = Duration::from_millis(1500);
+
+/// What is left of a brief quarantine that should have ended, until the server confirms that.
+const OVERTIME: Duration = Duration::from_millis(20);
 
 /// A single server keeps its life in this slot, and a cluster node in the last slot that it serves.
 pub(super) const LAST_SLOT: u16 = SLOTS - 1;
@@ -55,6 +58,8 @@ pub(super) struct Life {
     /// The length that this client asks for.
     pub(super) length: Duration,
     pub(super) seen: Mutex<Arc<Seen>>,
+    /// The task that rereads the life during a brief quarantine.
+    pub(super) pulse: Mutex<Option<AbortOnDropHandle<()>>>,
 }
 
 /// What the server last reported about its life.
@@ -122,13 +127,26 @@ pub struct Quarantine {
     ends: Moment,
     /// The end as the server's Unix time.
     pub(in super::super) server_end_ms: u64,
+    /// A brief quarantine lasts until the server reports its end.
+    is_open: bool,
 }
 
 impl Quarantine {
-    pub(super) fn new(left: Duration, server_end_ms: u64) -> Self {
-        // Add a tenth for clock drift.
-        let ends = if left.is_zero() { Moment::ORIGIN } else { clock::now() + left * 11 / 10 };
-        Self { ends, server_end_ms }
+    pub(super) fn new(left: Duration, server_end_ms: u64, guard: Guard) -> Self {
+        let is_open = guard != Guard::Strict && !left.is_zero();
+        // Nothing confirms the end of a strict quarantine, so add a tenth for clock drift.
+        let left = if is_open { left } else { left * 11 / 10 };
+        let ends = if left.is_zero() { Moment::ORIGIN } else { clock::now() + left };
+        Self { ends, server_end_ms, is_open }
+    }
+
+    /// Combines a report of a brief quarantine with the previous one. Once it has ended, it stays so.
+    pub(super) fn after(self, earlier: Self) -> Self {
+        match (earlier.is_open, self.is_open) {
+            (false, _) => earlier,
+            (true, true) => self,
+            (true, false) => Self { ends: clock::now(), ..self },
+        }
     }
 
     /// Returns the remaining time, or zero once the quarantine is over.
@@ -137,6 +155,6 @@ impl Quarantine {
     }
 
     pub(super) fn left_at(&self, moment: Moment) -> Duration {
-        self.ends.since(moment)
+        self.ends.since(moment).max(if self.is_open { OVERTIME } else { Duration::ZERO })
     }
 }

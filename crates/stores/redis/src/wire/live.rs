@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use leasehold_core::slot::{SLOTS, slot};
@@ -23,6 +24,8 @@ use super::pool::{ConnectionPool, PooledConnection};
 use super::reclaim::{ForgottenHold, restore_holds};
 use super::sentinel::SentinelWatch;
 use super::topology::Topology;
+
+const PULSE_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Receives a connection's pub/sub messages and lifecycle events.
 pub trait Listener: fmt::Debug + Send + Sync + 'static {
@@ -87,6 +90,8 @@ pub struct Live {
     pub(super) slots: Mutex<Vec<u16>>,
     /// Notified when the server is out of memory.
     pub(super) is_full: Arc<Notify>,
+    /// Cancelled after the first sweep for that reason.
+    pub(super) has_made_room: CancellationToken,
 }
 
 impl Live {
@@ -116,11 +121,35 @@ impl Live {
     /// Returns the server's life, once this client's holds have been restored in it.
     pub(super) async fn life(self: &Arc<Self>) -> Result<Arc<Life>, Failure> {
         if let Some(life) = self.wire.life() {
+            self.keep_pulse(&life);
             return Ok(life);
         }
         // Restoring many holds takes longer than a caller waits.
         let meeting = tokio::spawn(Arc::clone(self).meet());
         meeting.await.unwrap_or_else(|_| Err(Failure::new_life())).map_err(Failure::without_effect)
+    }
+
+    /// Rereads the life until its brief quarantine is over, so that the server can tell how long it
+    /// has been responsive (`life.lua`). The task is restarted if its runtime has shut down.
+    fn keep_pulse(self: &Arc<Self>, life: &Arc<Life>) {
+        if life.is_strict() || life.quarantine().is_none() {
+            return;
+        }
+        let mut task = life.pulse.lock();
+        if task.as_ref().is_some_and(|task| !task.is_finished()) {
+            return;
+        }
+        let (live, life) = (Arc::downgrade(self), Arc::downgrade(life));
+        *task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
+            while let Some(quarantine) = life.upgrade().and_then(|life| life.quarantine()) {
+                tokio::time::sleep(quarantine.left().min(PULSE_INTERVAL)).await;
+                let Some((live, life)) = live.upgrade().zip(life.upgrade()) else { return };
+                let reread = within(live.config.timeout, live.wire.recheck(&life, None)).await;
+                if reread.is_err_and(|failure| failure.is_new_life()) {
+                    return live.end(&life);
+                }
+            }
+        })));
     }
 
     /// Makes the next request read the server's new life, unless another has done so already.
@@ -167,6 +196,7 @@ impl Live {
     pub(super) async fn begin(self: &Arc<Self>, life: Arc<Life>) -> Result<(), Failure> {
         if let Some(quarantine) = life.quarantine() {
             metrics::quarantined(quarantine.left());
+            self.keep_pulse(&life);
             let (mut holds, slots) = (self.inbox.held(), self.slots());
             holds.retain(|hold| slots.binary_search(&slot(hold.claim.key.as_str())).is_ok());
             // A client may have 100,000 holds, so the timeout applies per step.

@@ -149,6 +149,10 @@ impl Route {
                 }
                 (Err(failure), _) if failure.kind == ErrorKind::Full => {
                     self.live.is_full.notify_one();
+                    // A short-lived process would otherwise exit before it has deleted anything.
+                    let swept = self.live.has_made_room.cancelled();
+                    let _ =
+                        Box::pin(tokio::time::timeout(self.live.config.timeout / 4, swept)).await;
                     return response;
                 }
                 _ => return response,
@@ -236,10 +240,10 @@ impl Route {
         if confirm == Confirm::Work { settings.keeps_work() } else { Ok(()) }
     }
 
-    /// Deletes what has expired of a lock. Returns whether it was converted from an older format.
+    /// Deletes what has expired of a lock. Returns whether it had an older format.
     pub(super) async fn sweep_lock(&self, key: &Key) -> Result<bool, Failure> {
         match self.run(&scripts::SWEEP, &keys::names(key), &[""; 0]).await {
-            Ok(converted) => decode(converted),
+            Ok(was_old) => decode(was_old),
             // The key may belong to a user with other permissions.
             Err(failure) if !failure.is_unavailable() => Ok(false),
             Err(failure) => Err(failure),

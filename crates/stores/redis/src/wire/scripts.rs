@@ -47,10 +47,10 @@ impl Script {
         let index = 4 * guard as usize + 2 * usize::from(grants) + usize::from(mirrors);
         self.forms[index].get_or_init(|| {
             let guard = match guard {
-                Guard::None => String::new(),
+                Guard::None => "local LIFE\n".to_owned(),
                 Guard::Server => format!("local LIFE = '{}'\n{GUARD}", key_of_life(LAST_SLOT)),
                 Guard::Node => format!("local LIFE = table.remove(ARGV)\n{GUARD}"),
-                Guard::Strict => STRICT.to_owned(),
+                Guard::Strict => format!("local LIFE\n{STRICT}"),
             };
             Source::new(format!("{guard}local GRANTS, MIRROR = {grants}, {mirrors}\n{}", self.body))
         })

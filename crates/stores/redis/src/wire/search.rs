@@ -237,6 +237,7 @@ impl Search {
             meeting: tokio::sync::Mutex::default(),
             slots: Mutex::default(),
             is_full: Arc::default(),
+            has_made_room: CancellationToken::new(),
         }))
     }
 }

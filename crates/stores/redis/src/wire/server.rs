@@ -44,7 +44,7 @@ impl Wire {
         {
             seen = self.read_life(&key, length, guard, "local").await?;
         }
-        Ok(Life { key, length, seen: Mutex::new(Arc::new(seen)) })
+        Ok(Life { key, length, seen: Mutex::new(Arc::new(seen)), pulse: Mutex::default() })
     }
 
     /// Rereads the life, and fails if it has ended. `rejected` is what a script's guard rejected.
@@ -86,10 +86,13 @@ impl Wire {
             }
             found.guard = Guard::None;
         }
-        if life.is_strict() || found.value == known.value {
-            found.quarantine = known.quarantine;
-        }
-        *life.seen.lock() = Arc::new(found);
+        let mut seen = life.seen.lock();
+        found.quarantine = if life.is_strict() {
+            seen.quarantine
+        } else {
+            found.quarantine.after(seen.quarantine)
+        };
+        *seen = Arc::new(found);
         Ok(())
     }
 
@@ -127,7 +130,7 @@ impl Wire {
         guard: Guard,
         action: &str,
     ) -> Result<Seen, Failure> {
-        let keys = [key.to_owned(), format!("{key}:promotion"), format!("{key}:epoch")];
+        let keys = ["", ":promotion", ":epoch", ":pulse"].map(|suffix| format!("{key}{suffix}"));
         let kind = if guard == Guard::Strict { "strict" } else { "brief" };
         let (length, epoch) = (length.as_millis().to_string(), self.epoch.to_string());
         let mut arguments = vec![length, kind.to_owned(), epoch, action.to_owned()];
@@ -135,7 +138,7 @@ impl Wire {
             let response = self.send(call("EVAL", LIFE, &keys, &arguments)).await?;
             let (left, end, began, process, history, value): (_, _, _, String, String, String) =
                 decode(response)?;
-            let quarantine = Quarantine::new(Duration::from_millis(left), end);
+            let quarantine = Quarantine::new(Duration::from_millis(left), end, guard);
             if history.is_empty() {
                 if process.is_empty() || !self.has_marker(&process).await? {
                     let name = random::token().map_err(|_| Failure::new_life())?;

@@ -8,8 +8,8 @@ use leasehold_store::error::ErrorKind;
 use super::failure::Failure;
 use super::value::fact;
 
-const REMEDIES: &str = "Set `appendonly yes` on the server, or add `?durability=none` to the URL to \
-                        accept that completed work may run again after a crash";
+const OR_ACCEPT_LOSS: &str =
+    "or add `?durability=none` to the URL to accept that completed work may run again";
 
 #[derive(Debug)]
 pub(super) struct Settings {
@@ -62,26 +62,27 @@ impl Settings {
         let (kind, why) = if self.has_replica() {
             return Ok(());
         } else if self.replicas > 0 {
-            let why = "the server has replicas, but this user may not wait for them. Grant it \
-                       `+wait`, or add `?durability=none` to the URL to accept that completed work \
-                       may run again after a failover";
-            return Err(Failure::new(ErrorKind::Unsupported, why));
+            let why =
+                "the server has replicas, but this user may not wait for them. Grant it `+wait`";
+            (ErrorKind::Unsupported, why)
         } else if is_on("aof_enabled") || is_promoted {
             return Ok(());
         } else if self.info.is_empty() {
             let why = "this user may not run INFO, so it is unknown whether a record of completed \
-                       work survives a crash. Grant it `+info +wait`";
+                       work survives a crash. Grant it `+info +wait` on a server with a replica or \
+                       `appendonly yes`";
             (ErrorKind::Unsupported, why)
         } else if is_on("repl_backlog_active") {
             let why = "the server has lost its replicas and has no append-only file, so a record of \
-                       completed work would not survive a crash. Restore a replica";
+                       completed work would not survive a crash. Restore a replica, set \
+                       `appendonly yes`";
             (ErrorKind::Unavailable, why)
         } else {
             let why = "the server has neither a replica nor an append-only file, so a record of \
-                       completed work would not survive a crash";
+                       completed work would not survive a crash. Set `appendonly yes` on the server";
             (ErrorKind::Unsupported, why)
         };
-        Err(Failure::new(kind, format!("{why}. {REMEDIES}")))
+        Err(Failure::new(kind, format!("{why}, {OR_ACCEPT_LOSS}")))
     }
 }
 

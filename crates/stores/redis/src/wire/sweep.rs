@@ -72,6 +72,9 @@ async fn run(live: Weak<Live>) {
         let is_urgent = tokio::time::timeout(INTERVAL, is_full.notified()).await.is_ok();
         let Some(route) = live.upgrade().map(Route::to) else { return };
         log(sweeper.take_turn(&route, is_urgent).await);
+        if is_urgent {
+            route.live.has_made_room.cancel();
+        }
         drop(route);
         if is_urgent {
             tokio::time::sleep(URGENT_INTERVAL).await;

@@ -17,9 +17,8 @@ use super::value::decode;
 
 const DONE: &str = "done";
 
-/// A scan that converted something is repeated after this long, because old clients may still have
-/// been writing.
-const REPEAT_AFTER: Duration = Duration::from_hours(1);
+/// A scan that found old data is repeated after this long, because old clients may still be writing.
+const REPEAT_AFTER: Duration = Duration::from_mins(5);
 
 /// The pause between steps, which leaves the server to other requests.
 const PAUSE: Duration = Duration::from_millis(5);
@@ -30,7 +29,7 @@ fn key_of_progress(key_of_life: &str) -> String {
     format!("{key_of_life}:upgrade")
 }
 
-/// Returns [`DONE`], or the cursor followed by `+` if the scan has converted something. The cursor
+/// Returns [`DONE`], or the cursor followed by `+` if the scan has found old data. The cursor
 /// is missing while the next scan is not due.
 async fn progress(wire: &Wire, key: &str) -> Result<String, Failure> {
     let stored: Option<String> = decode(wire.send(cmd("GET").arg(key).take()).await?)?;

@@ -1,4 +1,4 @@
--- KEYS: the server's life, its last promotion, and its last epoch.
+-- KEYS: the server's life, its last promotion, its last epoch, and its pulse.
 -- ARGV: the quarantine's length in milliseconds; 'brief' or 'strict'; the epoch in which the sentinels
 -- made this server the primary, or 0; then 'read', or one of:
 --   'local' if no other process can have served this client's address since this process started
@@ -14,6 +14,7 @@
 -- an old primary before they have made it a replica.
 --
 -- The replication id changes with every restart and promotion, and on some harmless occasions.
+local MIN_STALL, MAX_STALL = 600, 30000 -- milliseconds
 local is_brief, epoch, action = ARGV[2] == 'brief', tonumber(ARGV[3]), ARGV[4]
 
 local function info(section)
@@ -51,8 +52,17 @@ end
 local last_epoch = tonumber(redis.call('GET', KEYS[3]) or 0)
 is_new = is_new or epoch > last_epoch
 -- A start in the future means that the clock was set back, so the elapsed time is unknown.
-if is_new or began > now then began, extended = now, nil end
+local has_begun = is_new or began > now
+if has_begun then began, extended = now, nil end
 local ends = math.min(extended or began + length, now + length)
+-- Holders cannot restore anything while the server stalls, so that time does not count. Clients run
+-- this script often during a brief quarantine, and the pulse is the time of the last run. It is
+-- deleted when a client finds the quarantine over, and only then does any client grant a lock.
+local pulse = is_brief and (has_begun and now or tonumber(redis.call('GET', KEYS[4]) or ''))
+if pulse and now - pulse > MIN_STALL and now - began < MAX_STALL then
+  ends = math.min(ends + now - pulse, now + length)
+  extended = ends
+end
 if action == 'extend' and ends > now then ends, extended = now + length, now + length end
 local new = string.format(extended and '%s %.0f %.0f %.0f' or '%s %.0f %.0f', process, began, length, ends)
 if is_new or new ~= life or promotion ~= seen then
@@ -79,5 +89,9 @@ if action == 'local' and ends > now and not extended and forgot_nothing() then
   -- The uptime is a difference of whole seconds, and starts just before the server listens.
   local uptime = tonumber(string.match(server, 'uptime_in_seconds:(%d+)') or 0) - 2
   ends = math.min(ends, now - uptime * 1000 + length)
+end
+if pulse then
+  redis.call('DEL', KEYS[4])
+  if ends > now then redis.call('SET', KEYS[4], string.format('%.0f', now)) end
 end
 return {math.max(0, ends - now), ends, began, process, history, new}

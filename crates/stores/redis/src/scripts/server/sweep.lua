@@ -1,7 +1,7 @@
 -- KEYS: K M L W H D.
 -- Deletes what has expired of a lock, and sets the time of its next check. A lock in format 1
 -- expires by itself, and is only converted if it has a freeze, which must not be evicted.
--- Returns 1 if it converted the lock, else 0.
+-- Returns 1 if the lock had format 1, else 0.
 local MAX_INTERVAL = 600000 -- milliseconds. A long hold may be replaced by a short one.
 
 local function has_freeze()
@@ -16,15 +16,15 @@ spare_memory()
 now = micros()
 if read() or not meta or is_old and not has_freeze() then
   redis.call('ZREM', D, K)
-  return 0
+  return is_old and 1 or 0
 end
-local converted = is_old and 1 or 0
+local was_old = is_old and 1 or 0
 look()
 settle('')
 local _, first = first_waiting()
 if not hold and not limit then changed = true end
 save()
-if not meta or steps <= 0 then return converted end
+if not meta or steps <= 0 then return was_old end
 local due = hold and deadline() or limit and last_expiry() or first and first.expiry or last / 1000
 redis.call('ZADD', D, int(math.max(ms, math.min(due, ms + MAX_INTERVAL)) * 1000), K)
-return converted
+return was_old
