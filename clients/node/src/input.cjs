@@ -40,18 +40,16 @@ const POSITIVE = new Set(["maxHold", "responseTimeout"]);
 /** A smaller number for `keep` was probably meant as seconds, and would forget a key too early. */
 const MIN_BARE_KEEP = 3_600_000;
 
-/** The options for which seconds, read as milliseconds, would repeat work or end protection early. */
-const PROTECTING = new Set(["atLeast", "every", "for", "keep", "maxHold", "ttl"]);
+/** The options for which seconds, read as milliseconds, would repeat work or end a freeze early. */
+const PERIODS = new Set(["atLeast", "every", "for", "keep"]);
 
 /**
- * Whether a number was probably meant as seconds: it is not round as milliseconds, and is either small
- * or a whole number of hours or days in seconds.
+ * Whether a number was meant as seconds, like 3600 or 86400: whole hours, but not whole seconds.
  * @param {string} name @param {number} value
  */
 function isAmbiguous(name, value) {
   if (name === "keep" && value < MIN_BARE_KEEP) return true;
-  if (!PROTECTING.has(name) || !(value > 0)) return false;
-  return (value % 500 !== 0 && (value < 10_000 || value % 3_600 === 0)) || (value % 60_000 !== 0 && value % 86_400 === 0);
+  return PERIODS.has(name) && value % 3_600 === 0 && value % 1_000 !== 0;
 }
 
 /** @type {[RegExp, number][]} */
