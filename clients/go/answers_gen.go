@@ -108,6 +108,9 @@ type Job struct {
 type History struct {
 	// Up to 20 recent operator actions on the key, oldest first. Omitted if there are none.
 	Actions []OperatorAction `json:"actions"`
+	// Actions up to this time may be missing, because they were dropped to make room for others.
+	// Omitted if none were dropped.
+	ActionsDroppedUntil Time `json:"actions_dropped_until_unix_ms"`
 	// How far back the history goes without a gap. Missing runs are detected, but not holds that
 	// clients did not record.
 	CompleteSince Time `json:"complete_since_unix_ms"`

@@ -179,7 +179,8 @@ func Version(text string) Option {
 	return Option{"begin", "version", text}
 }
 
-// Zone is an option for a job. The time zone for [Cron]. Default: "UTC".
+// Zone is an option for a job. The time zone for [Cron]. Required if the host's zone or "CRON_TZ"
+// would give other times than UTC.
 func Zone(text string) Option {
 	return Option{"begin", "zone", text}
 }

@@ -724,7 +724,10 @@ export interface JobOptions extends Omit<HoldOptions, "failOnDeadlock"> {
   tooLongAfter?: Duration;
   /** Run once for this version. */
   version?: string;
-  /** The time zone for `cron`. Default: `UTC`. */
+  /**
+   * The time zone for `cron`. Required if the host's zone or `CRON_TZ` would give other times than
+   * UTC.
+   */
   zone?: string;
 }
 
@@ -1004,6 +1007,11 @@ export interface PastHold {
 export interface History {
   /** Up to 20 recent operator actions on the key, oldest first. Omitted if there are none. */
   actions?: OperatorAction[] | null;
+  /**
+   * Actions up to this time may be missing, because they were dropped to make room for others.
+   * Omitted if none were dropped.
+   */
+  actions_dropped_until_unix_ms?: number | null;
   /**
    * How far back the history goes without a gap. Missing runs are detected, but not holds that
    * clients did not record.

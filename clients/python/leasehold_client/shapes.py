@@ -306,6 +306,9 @@ class History(HistoryHead, total=False):
 
     #: Up to 20 recent operator actions on the key, oldest first. Omitted if there are none.
     actions: list[OperatorAction] | None
+    #: Actions up to this time may be missing, because they were dropped to make room for others.
+    #: Omitted if none were dropped.
+    actions_dropped_until_unix_ms: int | None
 
 
 class Decision(NamedTuple):

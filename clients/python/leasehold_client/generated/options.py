@@ -73,7 +73,8 @@ class JobOptions(MigrationOptions, RunTerms, total=False):
     no_later_than: Duration | None
     #: Run once for this version.
     version: str | None
-    #: The time zone for `cron`. Default: `UTC`.
+    #: The time zone for `cron`. Required if the host's zone or `CRON_TZ` would give other times
+    #: than UTC.
     zone: str | None
 
 

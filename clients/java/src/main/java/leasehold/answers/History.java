@@ -26,6 +26,14 @@ public final class History extends Answer {
     }
 
     /**
+     * Actions up to this time may be missing, because they were dropped to make room for others. Omitted if none were
+     * dropped.
+     */
+    public Optional<Instant> actionsDroppedUntil() {
+        return optional("actions_dropped_until_unix_ms", Answer::instant);
+    }
+
+    /**
      * How far back the history goes without a gap. Missing runs are detected, but not holds that clients did not
      * record.
      */
