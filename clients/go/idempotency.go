@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"time"
 	"unicode/utf8"
+
+	"leasehold/internal/codec"
 )
 
 // Idempotent runs work and stores its result under key, or returns the stored result if the work
@@ -80,9 +82,9 @@ func Payload(payload any) Option {
 	case value.Kind() == reflect.Slice && value.Type().Elem().Kind() == reflect.Uint8:
 		data = value.Bytes()
 	default:
-		if data = sortKeys(encode(payload)); data == nil {
+		if data = codec.SortKeys(codec.Encode(payload)); data == nil {
 			err = fmt.Errorf("%w: cannot encode a payload of type %T as JSON. Pass its raw bytes instead", ErrInvalid, payload)
-		} else if omitted := findOmitted(payload, true); omitted != "" {
+		} else if omitted := codec.FindOmitted(payload, true); omitted != "" {
 			err = fmt.Errorf("%w: JSON omits %s, so different payloads would be treated as equal. "+
 				"Pass the raw bytes, as in Payload(body), or tag a field that does not matter with `json:\"-\"`", ErrInvalid, omitted)
 		}
@@ -134,7 +136,7 @@ func newIdempotentCall[T any](key string, options []Option) (d *idempotentCall[T
 			others = append(others, option)
 		}
 	}
-	if v := reflect.ValueOf(new(T)).Elem(); (v.Kind() == reflect.Func || v.Kind() == reflect.Chan) && d.serializer == nil && !encodesItself(v) {
+	if v := reflect.ValueOf(new(T)).Elem(); (v.Kind() == reflect.Func || v.Kind() == reflect.Chan) && d.serializer == nil && !codec.EncodesItself(v) {
 		return nil, nil, fmt.Errorf("%w: the work for %q returns a %v, so it would be recorded as done before it has finished. "+
 			"Call, iterate or receive inside the work, and return the data", ErrInvalid, key, v.Type())
 	}
@@ -156,14 +158,14 @@ func (d *idempotentCall[T]) encode(result T) []byte {
 		forms = forms[1:] // only the pointer shows findOmitted that a replay will lack the concrete type
 	}
 	for _, form := range forms {
-		text := encode(form(result))
+		text := codec.Encode(form(result))
 		if text == nil {
 			return nil
 		}
 		// Store a text that T cannot decode, because another type may read it and T gets ErrNoResult.
 		var replayed T
-		isChanged := decode(text, &replayed) && !bytes.Equal(sortKeys(text), sortKeys(encode(form(replayed))))
-		if d.isLossy = isChanged || findOmitted(form(result), false) != ""; !d.isLossy {
+		isChanged := codec.Decode(text, &replayed) && !bytes.Equal(codec.SortKeys(text), codec.SortKeys(codec.Encode(form(replayed))))
+		if d.isLossy = isChanged || codec.FindOmitted(form(result), false) != ""; !d.isLossy {
 			return text
 		}
 	}
@@ -208,8 +210,8 @@ func (d *idempotentCall[T]) replay(done *alreadyDone) (result T, err error) {
 		}
 		return result, err
 	}
-	isRead := decode([]byte(text), &result)
-	restoreFloats(reflect.ValueOf(&result))
+	isRead := codec.Decode([]byte(text), &result)
+	codec.RestoreFloats(reflect.ValueOf(&result))
 	// The CLI stores results as plain text, which may happen to look like a JSON number or null.
 	switch target := any(&result).(type) {
 	case *string:
@@ -221,7 +223,7 @@ func (d *idempotentCall[T]) replay(done *alreadyDone) (result T, err error) {
 			*target = text
 		}
 	default:
-		if !isRead || isEmptyReplay(result, text) {
+		if !isRead || codec.IsEmptyReplay(result, text) {
 			return result, fmt.Errorf("%w: cannot decode the stored result for %q as %v. Use the same result type for all callers",
 				ErrNoResult, d.key, reflect.TypeOf(target).Elem())
 		}

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"leasehold/internal/reasons"
 )
 
 // A Run is the [Hold] on a running job. Finish it with [Run.Succeed], [Run.Fail] or [Run.FailWith].
@@ -96,10 +98,10 @@ func (c *Client) runJob(ctx context.Context, r *request, options []Option, work 
 		// Any error from recording is returned again by withHold's call to Release.
 		defer func() {
 			if cause := recover(); cause != nil {
-				_ = (&Run{h}).record(false, int32(1), describePanic(cause, h.storesMessages))
+				_ = (&Run{h}).record(false, int32(1), reasons.OfPanic(cause, h.storesMessages))
 				panic(cause)
 			}
-			_ = (&Run{h}).record(false, int32(1), describeError(err, h.storesMessages))
+			_ = (&Run{h}).record(false, int32(1), reasons.OfError(err, h.storesMessages))
 		}()
 		err = work(h.Context(), h.Fence())
 		mayHaveSeenCancel := h.isContextUsed.Load() || r.get("migration") != nil && ctx.Err() != nil
@@ -186,7 +188,7 @@ func (r *Run) Fail(code int) error { return r.record(false, int32(code), "") }
 // it wraps appear in the job's status and history. See Config.FailureMessages to store its message.
 // It returns the same errors as [Run.Succeed].
 func (r *Run) FailWith(cause error) error {
-	return r.record(false, nil, describeError(cause, r.storesMessages))
+	return r.record(false, nil, reasons.OfError(cause, r.storesMessages))
 }
 
 func (r *Run) record(ok bool, code any, reason string) error {
@@ -194,7 +196,7 @@ func (r *Run) record(ok bool, code any, reason string) error {
 		r.recorded = ok
 		result := onHold("end", r.numbers[0], field{"ok", ok}, field{"code", code})
 		if reason != "" {
-			result.set("failure_reason", strings.ToValidUTF8(fmt.Sprintf("%.*s", maxReasonLength, reason), "\uFFFD"))
+			result.set("failure_reason", strings.ToValidUTF8(fmt.Sprintf("%.*s", reasons.MaxLength, reason), "\uFFFD"))
 		}
 		if err := r.pipe.callToEnd(result, began, into(new(any))); err != nil {
 			return &lostError{r.keys, fmt.Errorf("could not confirm that the job's result was recorded: %w", err)}

@@ -14,6 +14,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"leasehold/internal/codec"
 )
 
 // metadata has the shape of the AWS SDK's middleware.Metadata.
@@ -139,7 +141,7 @@ func expectReplay[T any](t *testing.T, c *Client, value T) {
 	t.Helper()
 	replayed, err := replayTwice(t, c, value)
 	want(t, err, nil)
-	equal(t, string(sortKeys(encode(replayed))), string(sortKeys(encode(value))))
+	equal(t, string(codec.SortKeys(codec.Encode(replayed))), string(codec.SortKeys(codec.Encode(value))))
 }
 
 func TestAReplayThatWouldDifferIsNoResult(t *testing.T) {

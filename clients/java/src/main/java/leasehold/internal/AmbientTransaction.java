@@ -2,6 +2,8 @@ package leasehold.internal;
 
 import java.lang.reflect.Method;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -14,6 +16,7 @@ import org.springframework.util.ReflectionUtils;
 
 /** The database transaction that is open on this thread: one of Spring's, or a fenced JDBC transaction. */
 public final class AmbientTransaction {
+    private static final int TRANSACTION_IN_PROGRESS = 1568;
     private static final boolean HAS_SPRING = hasSpring();
     private static final ThreadLocal<AmbientTransaction> FENCED = new ThreadLocal<>();
     /** Differs from {@link #FENCED} if a fenced transaction is inside a transaction on another connection. */
@@ -75,11 +78,36 @@ public final class AmbientTransaction {
     /** Whether one of this thread's transactions could lose updates by reading data from before a new lock. */
     public static boolean mayHaveSnapshot() {
         for (AmbientTransaction each = INNERMOST_FENCED.get(); each != null; each = each.outerFenced) {
-            if (Snapshots.mayExist(each.connection)) {
+            if (isPastFirstQuery(each.connection)) {
                 return true;
             }
         }
         return HAS_SPRING && Spring.mayHaveSnapshot();
+    }
+
+    /**
+     * Detects a MySQL or MariaDB transaction whose reads may be older than a new lock. Under REPEATABLE READ, it would
+     * silently overwrite what the previous holder committed, whereas PostgreSQL rejects the write. The server does not
+     * reveal whether a snapshot exists, so any earlier use of a table counts.
+     */
+    private static boolean isPastFirstQuery(Connection connection) {
+        try {
+            if (!List.of("MySQL", "MariaDB").contains(connection.getMetaData().getDatabaseProductName())
+                    || connection.getTransactionIsolation() != Connection.TRANSACTION_REPEATABLE_READ
+                    || connection.isReadOnly()) {
+                return false;
+            }
+            try (Statement statement = connection.createStatement()) {
+                statement.execute("SET TRANSACTION READ WRITE");
+            }
+            return false;
+        } catch (SQLException e) {
+            if (e.getErrorCode() == TRANSACTION_IN_PROGRESS) {
+                return true;
+            }
+            throw new IllegalStateException("did not lock, because the open transaction's connection failed. Roll the"
+                    + " transaction back and retry", e);
+        }
     }
 
     /** Whether the thread is in its test's transaction, and not in one that would also exist in production. */
@@ -157,7 +185,7 @@ public final class AmbientTransaction {
                     && TransactionSynchronizationManager.getResourceMap().values().stream()
                             .filter(GET_CONNECTION.getDeclaringClass()::isInstance)
                             .map(holder -> ReflectionUtils.invokeMethod(GET_CONNECTION, holder))
-                            .anyMatch(connection -> Snapshots.mayExist((Connection) connection));
+                            .anyMatch(connection -> isPastFirstQuery((Connection) connection));
         }
 
         static AmbientTransaction current() {

@@ -1,4 +1,4 @@
-package leasehold
+package codec
 
 // This file finds the data that encoding/json silently omits or changes, so that two payloads cannot
 // share a hash and a replay cannot differ from its result.
@@ -23,8 +23,8 @@ type omissionFinder struct {
 	followed  map[uintptr]bool // the pointers that hasData is following, which may form a cycle
 }
 
-// findOmitted describes a part of value that JSON omits or changes, or returns "" if there is none.
-func findOmitted(value any, isPayload bool) string {
+// FindOmitted describes a part of value that JSON omits or changes, or returns "" if there is none.
+func FindOmitted(value any, isPayload bool) string {
 	return omissionFinder{isPayload, map[uintptr]bool{}}.find(reflect.ValueOf(value), false)
 }
 
@@ -34,7 +34,7 @@ func (f omissionFinder) find(v reflect.Value, isUntyped bool) (omitted string) {
 	case !v.IsValid() || isInfrastructure(v.Type()):
 	case kind == reflect.Pointer || kind == reflect.Interface:
 		return f.find(v.Elem(), isUntyped || kind == reflect.Interface && !f.isPayload)
-	case encodesItself(v):
+	case EncodesItself(v):
 		return f.findBesideMarshaler(v)
 	case kind == reflect.Struct:
 		return f.findInStruct(v, isUntyped)
@@ -50,7 +50,7 @@ func (f omissionFinder) find(v reflect.Value, isUntyped bool) (omitted string) {
 		}
 	case kind == reflect.Map:
 		for entries := v.MapRange(); omitted == "" && entries.Next(); {
-			if key := entries.Key(); isUntyped && (key.CanInt() || key.CanUint()) && !encodesItself(key) {
+			if key := entries.Key(); isUntyped && (key.CanInt() || key.CanUint()) && !EncodesItself(key) {
 				return "the type of an integer key"
 			} else if omitted = f.find(key, false); omitted == "" {
 				omitted = f.find(entries.Value(), isUntyped)
@@ -119,10 +119,10 @@ func (f omissionFinder) findBesideMarshaler(v reflect.Value) string {
 	}
 	mayInherit := false
 	for i := 0; i < v.NumField(); i++ {
-		mayInherit = mayInherit || v.Type().Field(i).Anonymous && encodesItself(v.Field(i))
+		mayInherit = mayInherit || v.Type().Field(i).Anonymous && EncodesItself(v.Field(i))
 	}
 	original, decoded := reflect.New(v.Type()), reflect.New(v.Type())
-	if original.Elem().Set(v); !mayInherit || !decode(encode(original.Interface()), decoded.Interface()) {
+	if original.Elem().Set(v); !mayInherit || !Decode(Encode(original.Interface()), decoded.Interface()) {
 		return ""
 	}
 	for i := 0; i < v.NumField(); i++ {
@@ -177,7 +177,7 @@ func isBookkeeping(t reflect.Type, name string) bool {
 
 func implements[I any](t reflect.Type) bool { return t.Implements(reflect.TypeOf(new(I)).Elem()) }
 
-func encodesItself(v reflect.Value) bool {
+func EncodesItself(v reflect.Value) bool {
 	t := v.Type()
 	if v.CanAddr() && v.Kind() != reflect.Pointer && v.Kind() != reflect.Interface {
 		t = reflect.PointerTo(t)

@@ -1,7 +1,6 @@
-package leasehold
-
-// This file turns an error or a panic into a job's failure reason. By default a reason contains only
-// types and a location, because messages can contain secrets.
+// Package reasons turns an error or a panic into a job's failure reason. By default a reason contains
+// only types and a location, because messages can contain secrets.
+package reasons
 
 import (
 	"fmt"
@@ -11,15 +10,15 @@ import (
 )
 
 const (
-	// maxReasonLength is how many characters of a failure reason are sent. The child truncates it
+	// MaxLength is how many characters of a failure reason are sent. The child truncates it
 	// further.
-	maxReasonLength = 4000
+	MaxLength = 4000
 	// maxCauses also ends the search if errors wrap each other in a cycle.
 	maxCauses = 8
 )
 
-// describeError uses fmt for the message, which recovers if the Error method panics.
-func describeError(err error, withMessage bool) string {
+// OfError uses fmt for the message, which recovers if the Error method panics.
+func OfError(err error, withMessage bool) string {
 	if err == nil {
 		return ""
 	}
@@ -35,9 +34,9 @@ func describeError(err error, withMessage bool) string {
 	return kind + ": " + fmt.Sprint(err)
 }
 
-// describePanic must be called by the deferred function that recovered value, while the stack still
+// OfPanic must be called by the deferred function that recovered value, while the stack still
 // shows where the panic occurred.
-func describePanic(value any, withMessage bool) string {
+func OfPanic(value any, withMessage bool) string {
 	if withMessage {
 		return fmt.Sprint("panic: ", value)
 	}

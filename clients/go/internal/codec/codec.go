@@ -1,6 +1,5 @@
-package leasehold
-
-// This file encodes and decodes idempotency results and payloads as JSON, without rounding numbers.
+// Package codec encodes and decodes idempotency results and payloads as JSON, without rounding numbers.
+package codec
 
 import (
 	"bytes"
@@ -13,8 +12,8 @@ import (
 	"unicode/utf8"
 )
 
-// encode returns nil if value cannot be encoded. It discards the error, which may contain a secret.
-func encode(value any) []byte {
+// Encode returns nil if value cannot be encoded. It discards the error, which may contain a secret.
+func Encode(value any) []byte {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	if encoder.SetEscapeHTML(false); encoder.Encode(value) != nil || !utf8.Valid(text.Bytes()) {
@@ -23,26 +22,26 @@ func encode(value any) []byte {
 	return bytes.TrimSuffix(text.Bytes(), []byte("\n"))
 }
 
-// decode is like [json.Unmarshal], but decodes numbers in interface values as [json.Number].
-func decode(text []byte, target any) bool {
+// Decode is like [json.Unmarshal], but decodes numbers in interface values as [json.Number].
+func Decode(text []byte, target any) bool {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	return json.Valid(text) && decoder.Decode(target) == nil
 }
 
-// sortKeys returns nil if text is not JSON. It round-trips through a map, because encoding/json sorts
+// SortKeys returns nil if text is not JSON. It round-trips through a map, because encoding/json sorts
 // map keys but not struct fields.
-func sortKeys(text []byte) []byte {
+func SortKeys(text []byte) []byte {
 	var plain any
-	if !decode(text, &plain) {
+	if !Decode(text, &plain) {
 		return nil
 	}
-	return encode(plain)
+	return Encode(plain)
 }
 
-// restoreFloats converts each [json.Number] in an interface value to a float64, unless that would
+// RestoreFloats converts each [json.Number] in an interface value to a float64, unless that would
 // change its digits.
-func restoreFloats(v reflect.Value) {
+func RestoreFloats(v reflect.Value) {
 	if !v.IsValid() || decodesItself(v) {
 		return
 	}
@@ -52,25 +51,25 @@ func restoreFloats(v reflect.Value) {
 			return
 		}
 		if number, ok := v.Interface().(json.Number); !ok {
-			restoreFloats(v.Elem())
+			RestoreFloats(v.Elem())
 		} else if float, isExact := exactFloat(number.String()); isExact {
 			v.Set(reflect.ValueOf(float))
 		}
 	case reflect.Pointer:
-		restoreFloats(v.Elem())
+		RestoreFloats(v.Elem())
 	case reflect.Slice, reflect.Array:
 		for i := 0; i < v.Len(); i++ {
-			restoreFloats(v.Index(i))
+			RestoreFloats(v.Index(i))
 		}
 	case reflect.Struct:
 		for i := 0; i < v.NumField(); i++ {
-			restoreFloats(v.Field(i))
+			RestoreFloats(v.Field(i))
 		}
 	case reflect.Map:
 		for _, key := range v.MapKeys() {
 			element := reflect.New(v.Type().Elem()).Elem()
 			element.Set(v.MapIndex(key))
-			restoreFloats(element)
+			RestoreFloats(element)
 			v.SetMapIndex(key, element)
 		}
 	}
@@ -87,13 +86,13 @@ func exactFloat(number string) (float64, bool) {
 	return float, exact.Cmp(printed) == 0 && (isSameInteger || strings.ContainsAny(number, ".eE"))
 }
 
-// isEmptyReplay reports whether text decoded to a zero struct while some of its fields were
+// IsEmptyReplay reports whether text decoded to a zero struct while some of its fields were
 // ignored.
-func isEmptyReplay(decoded any, text string) bool {
+func IsEmptyReplay(decoded any, text string) bool {
 	v := reflect.Indirect(reflect.ValueOf(decoded))
 	strict := json.NewDecoder(strings.NewReader(text))
 	strict.DisallowUnknownFields()
-	return v.Kind() == reflect.Struct && v.NumField() > 0 && v.IsZero() && string(encode(decoded)) != text &&
+	return v.Kind() == reflect.Struct && v.NumField() > 0 && v.IsZero() && string(Encode(decoded)) != text &&
 		strict.Decode(reflect.New(v.Type()).Interface()) != nil
 }
 
