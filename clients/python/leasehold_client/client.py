@@ -223,7 +223,7 @@ class Client(Recipes):
             def send_invoice(invoice):
                 send(invoice, fence=current_hold().fence)
 
-        Calls have the errors of `lock`, and wait for a returned future. Raises TypeError if `key`
+        Calls have the errors of `lock`, and wait for returned futures. Raises TypeError if `key`
         is a template such as "invoices/{invoice}". Also raises it if the function is or returns a
         generator, or returns a coroutine, because that work would run after the release.
         """

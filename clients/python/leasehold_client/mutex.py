@@ -7,7 +7,7 @@ import math
 import operator
 import threading
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, NoReturn, cast
 
 from .block_stack import any_task, caller, reject_blocked_loop
 from .calls import Calls
@@ -105,6 +105,12 @@ class Mutex:
 
     if not TYPE_CHECKING:  # type checkers would accept any name
         __getattr__ = unknown_attribute
+
+    def __bool__(self) -> NoReturn:
+        raise TypeError(
+            "creating a mutex does not acquire it, so it cannot be used as a condition. Use "
+            "`if mutex.acquire(blocking=False):`, `mutex.locked()` or `mutex is not None`."
+        )
 
     @property
     def held(self) -> Held | None:

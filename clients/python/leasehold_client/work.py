@@ -1,5 +1,5 @@
 """Runs functions under a lock or as jobs, and makes sure that their work is finished before the
-release. It waits for a returned future, and rejects a lazy result such as a generator."""
+release. It waits for returned futures, and rejects a lazy result such as a generator."""
 
 from __future__ import annotations
 
@@ -7,13 +7,13 @@ import contextlib
 import functools
 import sys
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
+from typing import TYPE_CHECKING, Any, NoReturn, Protocol, TypeVar, overload
 
 from .blocks import Block, reject_cancel
 from .calls import Calls
 from .errors import JobFailed, JobMissed
 from .jobs.turns import Turn
-from .mistakes.keys import reject_template
+from .mistakes.keys import reject_template, reject_unformatted
 from .wishes import DEFAULT_WAIT
 
 if TYPE_CHECKING:
@@ -43,6 +43,8 @@ NO_KEY = (
 
 def lazy_result_error(key: str, done: object, was_awaited: bool) -> TypeError | None:
     """Returns an error if the result's work has not run yet, or else None."""
+    if not was_awaited:  # a blocking call cannot wait for tasks
+        done = next((it for it in returned_futures(done, "asyncio") if not it.done()), done)
     if isinstance(done, Coroutine) or (not was_awaited and hasattr(done, "__await__")):
         advice = "Use `async def` or `async with`, and await it inside the work."
     elif isinstance(done, LAZY):
@@ -67,23 +69,34 @@ def is_future(done: object, module: str) -> bool:
     return issubclass(type(done), getattr(sys.modules.get(module), "Future", ()))
 
 
+def returned_futures(done: Any, *modules: str) -> list[Any]:
+    """Returns the futures if the result is one, or is a list or tuple with nothing else in it."""
+    items = done if type(done) in (list, tuple) else [done]
+    return list(items) if all(any(is_future(it, at) for at in modules) for it in items) else []
+
+
 def require_finished(key: str, done: Any, raises: bool = True) -> Any:
-    """Like `require_started`, but also waits for a future. With `raises`, its exception propagates,
-    so that the work is not recorded as done."""
-    if is_future(require_started(key, done), "concurrent.futures"):
-        with contextlib.suppress(*([] if raises else [Exception])):
-            done.result()
+    """Like `require_started`, but also waits for futures. With `raises`, the first exception
+    propagates once all have finished, so that the work is not recorded as done."""
+    futures = returned_futures(require_started(key, done), "concurrent.futures")
+    for future in futures:
+        with contextlib.suppress(Exception):
+            future.result()
+    for future in futures if raises else ():
+        future.result()
     return done
 
 
 async def require_finished_async(key: str, done: Any, raises: bool = True) -> Any:
     """Async version of `require_finished`."""
     require_started(key, done, True)
-    if is_future(done, "asyncio") or is_future(done, "concurrent.futures"):
+    if futures := returned_futures(done, "asyncio", "concurrent.futures"):
         import asyncio
 
-        with contextlib.suppress(*([] if raises else [Exception])):
-            await asyncio.wrap_future(done)
+        futures = list(map(asyncio.wrap_future, futures))
+        await asyncio.gather(*futures, return_exceptions=True)
+        for future in futures if raises else ():
+            future.result()
     return done
 
 
@@ -145,6 +158,23 @@ def after_failure(
     return error, left - 1
 
 
+class Decorator:
+    """A decorator that rejects `if client.locked(key):`, which would always be true."""
+
+    def __init__(self, decorate: Callable[[Any], Any]) -> None:
+        self._decorate = decorate
+
+    def __call__(self, function: Any = ...) -> Any:
+        return self._decorate(function)
+
+    def __bool__(self) -> NoReturn:
+        raise TypeError(
+            "`locked`, `once` and `idempotent` return decorators, which cannot be used as a "
+            "condition. Use `client.is_locked(key)`, `if held := client.try_acquire(key):`, "
+            "`client.run_job(key, work)` or `client.run_idempotent(key, work)`."
+        )
+
+
 def decorator(
     key: str | Callable[..., str],
     call: Callable[[str, functools.partial[Any]], Any],
@@ -154,7 +184,7 @@ def decorator(
     """Builds a decorator that routes each call, with its key, through `call` or `call_async`.
     `check` can reject the decorated function."""
 
-    def decorate(function: Any = ...) -> Any:
+    def decorate(function: Any) -> Any:
         import inspect
 
         if function is ... or (callable(key) and not callable(function)):
@@ -171,6 +201,8 @@ def decorator(
 
         def parts(*arguments: Any, **options: Any) -> tuple[str, functools.partial[Any]]:
             named = key(*arguments, **options) if callable(key) else key
+            if callable(key):
+                reject_unformatted(named, [key, function], [*arguments, *options.values()])
             return named, functools.partial(function, *arguments, **options)
 
         def wrapped(*arguments: Any, **options: Any) -> Any:
@@ -182,4 +214,4 @@ def decorator(
         is_async = inspect.iscoroutinefunction(function)
         return functools.wraps(function)(wrapped_async if is_async else wrapped)
 
-    return decorate
+    return Decorator(decorate)

@@ -8,6 +8,7 @@ import functools
 import inspect
 import pickle
 import sqlite3
+import threading
 from typing import Any
 from unittest import mock
 
@@ -146,7 +147,11 @@ class BlocksTest(SiteTest):
         blocks += [client.lock_all(["k"]), client.lock_any(["k"]), client.transaction("k", None)]
         for block in blocks:
             self.assertRaisesRegex(TypeError, "try_acquire", bool, block)
-        self.assertTrue(client.mutex("k"))
+        for other in (client.mutex("k"), client.locked("k"), client.once("k")):
+            self.assertRaisesRegex(TypeError, "as a condition", bool, other)
+        self.assertRaisesRegex(TypeError, "run_idempotent", bool, client.idempotent("k"))
+        with threading.Condition(mutex := client.mutex("k")):
+            self.assertTrue(mutex.held)
         with client.try_acquire("k") as held:
             self.assertTrue(held)
 
@@ -195,6 +200,22 @@ class DecoratorsTest(SiteTest):
         for decorator in (self.first.idempotent, self.first.locked, self.first.once, with_keys):
             for key in ("{user}", "{event.id}", "{event['id']}", "{user!r}", "{order_id:05}"):
                 self.assertRaisesRegex(TypeError, "not a template", decorator(f"a/{key}"), charge)
+
+    def test_a_key_function_must_fill_in_its_placeholders(self) -> None:
+        def with_keys(key: Any) -> Any:
+            return self.first.idempotent(str, connection=object(), keys=lambda n: [key(n)])
+
+        def work(order: object) -> None:
+            self.fail()
+
+        for decorator in (self.first.idempotent, self.first.locked, self.first.once, with_keys):
+            for key in (lambda n: "a/{n}", lambda _: "a/{order.id}", lambda n: "a/%(n)s"):
+                self.assertRaisesRegex(TypeError, "f-string", decorator(key)(work), 1)
+
+    def test_a_key_function_may_return_other_braces(self) -> None:
+        echo = self.first.idempotent(lambda user: f"{{shop}}/{{{user}}}x/{user}")(lambda user: user)
+        for user in ("ann", 7, "{user}"):
+            self.assertEqual(echo(user), user)
 
     def test_other_braces_are_literal(self) -> None:
         for key in ("{user1}:x", "app:{locks}:x", "{42}", '{"user": 1}', "a%20b", "user", "{id}"):

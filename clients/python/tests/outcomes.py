@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import pickle
 import time
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -52,6 +53,37 @@ class FuturesTest(SiteTest):
         self.assertRaises(JobFailed, self.second.migrate, "job", "1", self.fail)
         self.assertRaises(ZeroDivisionError, self.first.run_idempotent, "failed", work)
         self.assertEqual(self.second.run_idempotent("failed", lambda _: 1), 1)
+
+    def test_a_list_of_futures_finishes_before_a_failure(self) -> None:
+        started: list[Any] = []
+
+        def submit(key: str) -> Any:
+            started[:] = self.pool.submit(divmod, 1, 0), self.pool.submit(self.is_locked_later, key)
+            return started
+
+        async def start_tasks(key: str) -> Any:
+            return tuple(map(asyncio.wrap_future, submit(key)))
+
+        for decorate in (self.first.once(str, version="1"), self.first.idempotent(str)):
+            name = uuid.uuid4().hex
+            self.assertRaises(ZeroDivisionError, decorate(submit), name)
+            self.assertTrue(started[1].result(0))
+            self.assertRaises(ZeroDivisionError, asyncio.run, decorate(start_tasks)(f"{name}/a"))
+            self.assertTrue(started[1].result(0))
+        self.assertTrue(self.first.locked(str)(submit)("list")[1].result(0))
+
+    def test_a_blocking_call_rejects_a_list_of_tasks(self) -> None:
+        async def main() -> None:
+            tasks = [asyncio.create_task(asyncio.sleep(0))]
+            with self.assertRaisesRegex(TypeError, "async def"):
+                self.first.run_job("tasks", lambda _: tasks, version="1")
+
+        asyncio.run(main())
+
+    def test_a_future_beside_a_value_may_take_the_lock(self) -> None:
+        follow_up = self.first.locked("beside")(lambda: 1)
+        _, future = self.first.locked("beside")(lambda: (7, self.pool.submit(follow_up)))()
+        self.assertEqual((future.result(PATIENCE), self.first.locked("beside")(list)()), (1, []))
 
     def test_a_future_inside_a_result_may_take_the_lock(self) -> None:
         follow_up = self.first.locked("nested")(lambda: 1)

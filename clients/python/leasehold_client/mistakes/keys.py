@@ -52,6 +52,21 @@ def reject_template(key: str, function: Callable[..., object]) -> None:
         )
 
 
+def reject_unformatted(
+    key: object, functions: list[Callable[..., object]], arguments: list[object]
+) -> None:
+    """Rejects a key function's result if a placeholder names a parameter of one of `functions`.
+    Text that came from an argument is data, even if it looks like a placeholder."""
+    for found in re.finditer(PLACEHOLDER, key) if isinstance(key, str) else ():
+        names = {it.name for function in functions for it in parameters_of(function)}
+        is_data = any(type(it) is str and found[0] in it for it in arguments)
+        if (name := found[1] or found[3] or found[4]) in names and not is_data:
+            raise TypeError(
+                f"the key function returned {key!r} without filling in {name!r}, so all calls "
+                f'would share that key. Use an f-string, as in f"…/{{{name}{found[2] or ""}}}".'
+            )
+
+
 def reject_fixed_id(key: str, function: Callable[..., object]) -> None:
     parameters = parameters_of(function)
     if name := next((it.name for it in parameters if it.name not in ("self", "cls")), None):

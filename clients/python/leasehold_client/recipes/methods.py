@@ -16,7 +16,7 @@ from ..drivers import run, run_async
 from ..errors import Cancelled
 from ..generated.options import PoolOptions
 from ..holds import Held
-from ..mistakes.keys import reject_fixed_id, reject_template
+from ..mistakes.keys import reject_fixed_id, reject_template, reject_unformatted
 from ..mistakes.options import explains_options
 from ..shapes import Party
 from ..transactions.block import IdempotentTransaction, TransactionBlock
@@ -88,10 +88,17 @@ class Recipes:
             def evaluate(function: Any) -> Any:
                 return function(*work.args, **work.keywords)
 
+            def evaluate_keys(function: Any) -> list[str]:
+                found = [it] if isinstance(it := evaluate(function), str) else list(it)
+                arguments = [*work.args, *work.keywords.values()]
+                for each in found:
+                    reject_unformatted(each, [function, work.func], arguments)
+                return found
+
             given = {"payload": None if payload is None else evaluate(payload)}
             if connection is not None or named:
                 given["connection"] = evaluate(connection) if is_function else connection
-                given["keys"] = evaluate(named) if callable(named) else named
+                given["keys"] = evaluate_keys(named) if callable(named) else named
                 if given["connection"] is None:
                     raise TypeError(f"the transaction for {key!r} needs a `connection`, not None")
             return method(key, lambda _: work(), **given, **options)

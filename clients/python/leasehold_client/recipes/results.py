@@ -100,7 +100,8 @@ class ResultCodec:
         return NoResult(
             f"the work for {self._key!r} is done and recorded, but its result {reason}. "
             "Acknowledge the message. To avoid this, return a small, simple value such as the id "
-            "of the new record.",
+            "of the new record. In a view, decorate an inner function that returns that value, and "
+            "build the response outside it.",
             422,
             {"reason": "no-result"},
         )

@@ -15,6 +15,8 @@ from collections import Counter, OrderedDict
 from collections.abc import Callable, Iterable
 from typing import Any, get_origin
 
+from .web_responses import join_response, split_response, web_framework_of
+
 COLLECTION_TYPES: dict[str, Any] = {it.__name__: it for it in (list, tuple, set, frozenset)}
 DICT_TYPES: dict[str, Any] = {it.__name__: it for it in (dict, OrderedDict, Counter)}
 
@@ -142,6 +144,9 @@ def split_value(value: Any) -> tuple[Any, Any]:
     for name, (kind, to_text, _) in text_types().items():
         if isinstance(value, kind):
             return to_text(value), [name]
+    if (framework := web_framework_of(value)) is not None:
+        parts, part_types = split_value(split_response(framework, value))
+        return parts, ["response", framework, part_types]
     raise TypeError(f"a value of type {type(value).__name__} needs a `serializer`")
 
 
@@ -205,6 +210,8 @@ def join_value(plain: Any, types: Any) -> Any:
     name, *details = types
     if name == "key":
         return join_value(parse_json(plain), *details)
+    if name == "response":
+        return join_response(details[0], *join_value(plain, details[1]))
     if name in DICT_TYPES:
         keys, items = join_items(plain, details[0]), join_items(plain.values(), details[1])
         return DICT_TYPES[name]({key: items[at] for at, key in enumerate(keys)})
