@@ -119,11 +119,11 @@ impl Lock {
         Self { purpose: Purpose::OneOfSeveral, ..self }
     }
 
-    /// Rejects a `newest_wins` lock, which cannot be requested together with other keys.
     pub(crate) fn for_cleanup(self) -> Self {
         Self { purpose: Purpose::Cleanup, ..self }
     }
 
+    /// Rejects a `newest_wins` lock, which cannot be requested together with other keys.
     pub(crate) fn ensure_no_contest(&self) -> Result<()> {
         let detail = "`newest` only works with a single key. Lock this key separately";
         self.contest.map_or(Ok(()), |_| Err(self.error(ErrorKind::Invalid, "lock", detail)))

@@ -2,6 +2,7 @@
 //! (lock requests) until the store grants one. Atomic multi-key attempts also go through here.
 
 pub(crate) mod frozen;
+pub(crate) mod in_transaction;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -34,6 +35,9 @@ pub(crate) fn acquire(
     request: &Request<'_>,
 ) -> impl Future<Output = Result<Acquired>> {
     as_one_budget_unit(async move {
+        if let Some(first) = request.wanted.first() {
+            in_transaction::ensure_outside(first.key)?;
+        }
         if handle.queues.lingers()
             && let Some(idle) = take_idle(handle, request)?
             // Boxed to keep the future small for clients without linger.

@@ -61,7 +61,7 @@ use tokio_util::task::TaskTracker;
 use crate::clock;
 use crate::metrics::{self, KeyGroups};
 use crate::stores::gate::{Gate, Gates};
-pub(crate) use acquire::{acquire, frozen, retry_transient};
+pub(crate) use acquire::{acquire, frozen, in_transaction, retry_transient};
 pub(crate) use background::Background;
 pub(crate) use claim_loop::{Claimant, drive_claims, wake_event};
 use concurrency::{Admission, ConcurrencyLimit};

@@ -38,6 +38,8 @@ use crate::guard::Guard;
 use crate::lock::{Lock, outer_holds};
 use crate::metrics::{self, IdOutcome};
 use crate::recipes::idempotency::{Delivery, IdempotencyKey, nested, reject_missing_id};
+use crate::session::in_transaction;
+pub use crate::session::in_transaction::outside;
 
 /// A fenced transaction on a set of keys.
 #[derive(Debug, Clone)]
@@ -104,8 +106,8 @@ impl Transaction {
     /// `work`, commits and releases. The guards are sorted by key. If a lock is lost, the `work`
     /// future is dropped.
     ///
-    /// `work` must not commit, or errors cannot roll it back. It must not run another transaction
-    /// either, because that would commit independently.
+    /// `work` must not commit, or errors cannot roll it back. A lock, job, idempotency key or
+    /// transaction inside it is rejected, unless you wrap that call in [`outside`].
     ///
     /// ```
     /// # use leasehold::transaction::Connection;
@@ -241,8 +243,8 @@ async fn transact<C: Connection, T, E: From<Error>>(
             let guards: Vec<_> = statements.id.into_iter().chain(statements.keys).collect();
             let losses: Vec<_> = guards.iter().map(|guard| Box::pin(guard.loss())).collect();
             let holds: Vec<_> = guards.into_iter().map(outer_holds::OuterHold::from).collect();
-            let work =
-                outer_holds::inside(holds, work(&mut statements.connection, statements.keys));
+            let work = in_transaction::inside(work(&mut statements.connection, statements.keys));
+            let work = outer_holds::inside(holds, work);
             let ended = tokio::select! {
                 biased;
                 _ = select_all(losses) => None,

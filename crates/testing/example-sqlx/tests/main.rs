@@ -3,7 +3,7 @@
 use std::future::pending;
 use std::time::Duration;
 
-use leasehold::transaction::{Connection, DatabaseError, Dialect};
+use leasehold::transaction::{Connection, DatabaseError, Dialect, outside};
 use leasehold::{Client, Delivery, Error, ErrorKind, Result};
 use leasehold_example_sqlx::{Mysql, Postgres, deposit};
 use leasehold_testbed as testbed;
@@ -77,11 +77,12 @@ async fn all_scenes<C: Connection>(connect: impl AsyncFn() -> Result<C>) -> Resu
         sql(&mut db, statement).await;
     }
     let mut effects = 0;
-    for scene in 0..4 {
+    for scene in 0..5 {
         effects += match scene {
             0 => Box::pin(ids(&connect)).await?,
             1 => Box::pin(stale_holders(&connect)).await?,
             2 => Box::pin(wrong_ends(&connect)).await?,
+            3 => Box::pin(inner_locks(&connect)).await?,
             _ => Box::pin(old_snapshots(&connect)).await?,
         };
         assert_eq!(sql(&mut db, BALANCE).await, effects.to_string(), "scene {scene}");
@@ -94,7 +95,7 @@ async fn ids<C: Connection>(connect: impl AsyncFn() -> Result<C>) -> Result<u32>
     let deliver = async |id: &str, payload: &[u8]| {
         once(id).payload(payload).run(connect(), async |db, _| add(db).await).await
     };
-    for id in ["id", "ID", "id ", "😀", "😁", "'?%s$1\\"] {
+    for id in ["id", "ID", "i d", "😀", "😁", "'?%s$1\\"] {
         assert!(matches!(deliver(id, b"1").await?, Delivery::First(_)), "{id}");
         assert!(matches!(deliver(id, b"1").await?, Delivery::Done(Some(it)) if it == "é 😀"));
         fails(deliver(id, b"2").await, ErrorKind::PayloadMismatch, "different payload");
@@ -174,6 +175,22 @@ async fn wrong_ends<C: Connection>(connect: impl AsyncFn() -> Result<C>) -> Resu
     add(&mut open).await?;
     open.discard();
     fails(plain(async { Ok(open) }, "a").await, ErrorKind::Invalid, "already in a transaction");
+    Ok(1)
+}
+
+async fn inner_locks<C: Connection>(connect: impl AsyncFn() -> Result<C>) -> Result<u32> {
+    let client = client();
+    let (mutex, id) = (client.mutex("inner")?, client.idempotency_key("inner/id")?);
+    let pay = || id.run(async |_| Ok::<_, Error>("paid".to_owned()));
+    let work = async |db: &mut C, _: &[_]| {
+        fails(mutex.lock().await, ErrorKind::Invalid, "transaction::outside");
+        fails(pay().await, ErrorKind::Invalid, "transaction::outside");
+        outside(mutex.lock()).await?.release().await?;
+        assert_eq!(outside(pay()).await?, "paid");
+        add(db).await
+    };
+    Box::pin(client.transaction(["outer"])?.run(connect(), work)).await?;
+    mutex.lock().await?;
     Ok(1)
 }
 
