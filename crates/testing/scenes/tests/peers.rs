@@ -267,7 +267,7 @@ async fn all_libraries_exclude_each_other() {
 }
 
 async fn contend_by_ours(url: String, who: &'static str, number: PathBuf, times: usize) {
-    let client = Client::open(&url).unwrap();
+    let client = Client::open(&sharing(&url)).unwrap();
     let mutex = client.mutex(KEY).unwrap();
     for _ in 0..times {
         let guard = mutex.lock().await.unwrap();
