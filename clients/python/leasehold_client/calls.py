@@ -38,7 +38,6 @@ from .steps import Cancel, Pending, Steps, Wait, raise_if, running_task, started
 from .system import now, process_id
 from .telemetry.spans import traced
 from .transactions.ambient import (
-    KeptLock,
     KeptRun,
     Loan,
     kept_lock,
@@ -46,6 +45,7 @@ from .transactions.ambient import (
     reject_old_snapshot,
     wait_in_seconds,
 )
+from .transactions.tasks import TaskTurn
 from .transport import MAX_ENCLOSING_HOLDS, LockRequest, RateRequest, Terms, Transport
 from .wishes import (
     DEFAULT_TTL,
@@ -229,13 +229,15 @@ class Calls:
         seconds = wait_in_seconds(wait)
         transport, request = self.prepare(key, request, seconds, cancel)
         terms = self.terms(ttl, owner, max_hold, bool(detached))
-        if kept := kept_lock(transport, key, None if detached else fields):
-            claim = borrow(transport, kept)
-        else:
-            if until_commit:
-                reject_old_snapshot([key])
-            claim = traced(key, transport.acquire(key, request, terms, seconds))
-        held = Held(transport, key, (yield from claim))
+        with TaskTurn(transport, [key], fields, until_commit, False) as turn:
+            seconds = yield from turn.wait(seconds)
+            if loan := turn.borrow(key, None if detached else fields):
+                claim = grant(transport, loan)
+            else:
+                if until_commit:
+                    reject_old_snapshot([key])
+                claim = traced(key, transport.acquire(key, request, terms, seconds))
+            held = turn.held = Held(transport, key, (yield from claim))
         held._is_detached, held._fields, held._until_commit = detached, fields, until_commit
         return held
 
@@ -266,16 +268,17 @@ class Calls:
         request = LockRequest(acquire_all_fields(**options), fails)
         for key in named:
             transport, request = self.prepare(key, request, wait, cancel)
-        kept = {key: it for key in named if (it := kept_lock(transport, key, request.fields))}
-        handles: dict[str, Any] = {}
-        if rest := [it for it in named if it not in kept]:
-            if until_commit:
-                reject_old_snapshot(rest)
-            granted = yield from traced(rest, transport.acquire_all(rest, request, terms, wait))
-            handles = {key: granted[at] for at, key in enumerate(rest)}
-        else:
-            handles[named[0]] = yield from borrow(transport, kept[named[0]])
-        held = HeldAll(transport, named, [handles.get(it) or Loan(kept[it]) for it in named])
+        with TaskTurn(transport, named, request.fields, until_commit, False) as turn:
+            wait = yield from turn.wait(wait)
+            handles: dict[str, Any] = {it: turn.borrow(it, request.fields) for it in named}
+            if rest := [it for it in named if handles[it] is None]:
+                if until_commit:
+                    reject_old_snapshot(rest)
+                granted = yield from traced(rest, transport.acquire_all(rest, request, terms, wait))
+                handles.update({key: granted[at] for at, key in enumerate(rest)})
+            else:
+                yield from grant(transport, handles[named[0]])
+            held = turn.held = HeldAll(transport, named, [handles[it] for it in named])
         held._fields, held._until_commit = request.fields, until_commit
         return held
 
@@ -290,14 +293,16 @@ class Calls:
         fields = acquire_any_fields(**options)
         if (wait is None or float(wait) > 0) and (task := BLOCKING_TASK.get()) is not None:
             reject_blocked_loop(transport, named, fields, task)
-        kept = [it for it in kept_locks(transport) if it.key in named and it.serves(fields)]
-        if kept and not terms.detached:
-            handle = yield from borrow(transport, kept[0])
-        else:
-            if until_commit:
-                reject_old_snapshot(named)
-            handle = yield from traced(named, transport.acquire_any(named, fields, terms, wait))
-        held = Held(transport, handle.key, handle)
+        with TaskTurn(transport, named, fields, until_commit, True) as turn:
+            wait = yield from turn.wait(wait)
+            kept = [it for it in kept_locks(transport) if it.key in named and it.serves(fields)]
+            if kept and not terms.detached and (loan := turn.borrow(kept[0].key, fields)):
+                handle = yield from grant(transport, loan)
+            else:
+                if until_commit:
+                    reject_old_snapshot(named)
+                handle = yield from traced(named, transport.acquire_any(named, fields, terms, wait))
+            held = turn.held = Held(transport, handle.key, handle)
         held._is_detached, held._fields, held._until_commit = terms.detached, fields, until_commit
         return held
 
@@ -421,12 +426,12 @@ class Calls:
         yield from background().stop_when_idle()
 
 
-def borrow(transport: Transport, kept: KeptLock) -> Steps[Any]:
+def grant(transport: Transport, loan: Loan) -> Steps[Any]:
     """Acquires a lock that the caller's transaction has kept, without a request."""
     pending = Pending()
     pending.close_count = transport.close_count
     yield pending
-    return Loan(kept)
+    return loan
 
 
 def close_client(transport: Transport, holds: list[Any], closers: list[Closer]) -> Steps[None]:

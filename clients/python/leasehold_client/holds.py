@@ -17,7 +17,13 @@ from .mistakes.options import unknown_attribute
 from .process import this_process
 from .steps import Result, Steps, call_soon, running_task, started
 from .system import process_id
-from .transactions.ambient import KeptLock, TransactionWatch, keep_lock, open_transactions
+from .transactions.ambient import (
+    KeptLock,
+    TransactionWatch,
+    keep_lock,
+    open_transactions,
+    transaction_mutex,
+)
 from .transport import HoldHandle, Transport, release_all
 from .wishes import Fields
 
@@ -290,13 +296,14 @@ class Held:
         """Hands the locks to the surrounding transactions, and returns whether there are any."""
         if not self._until_commit or self._is_over() or self._is_recalled:
             return False
-        if transactions := open_transactions():
-            handles = getattr(self._handle, "_handles", (self._handle,))
-            self._forget()
-            self._kept = tuple(
-                keep_lock(transactions, self._transport, key, handles[at], self._fields)
-                for at, key in enumerate(getattr(self, "fences", (self.key,)))
-            )
+        with transaction_mutex():
+            if transactions := open_transactions():
+                handles = getattr(self._handle, "_handles", (self._handle,))
+                self._forget()
+                self._kept = tuple(
+                    keep_lock(transactions, self._transport, key, handles[at], self._fields)
+                    for at, key in enumerate(getattr(self, "fences", (self.key,)))
+                )
         return bool(transactions)
 
     def _leave(self, error: BaseException | None) -> Steps[None]:

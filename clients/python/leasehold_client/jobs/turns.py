@@ -17,7 +17,7 @@ from ..errors import ERROR_CLASSES, Cancelled, Error, JsonObject, Lost
 from ..holds import Held
 from ..steps import Cancel, Steps
 from ..system import WINDOWS, process_id
-from ..transactions.ambient import KeptRun, open_transactions
+from ..transactions.ambient import KeptRun, open_transactions, transaction_mutex
 from ..transport import HoldHandle, Transport
 from ..wishes import Skip
 from .signals import SignalWatch
@@ -148,10 +148,11 @@ class Turn(Held):
         try:
             self._reported = ok
             is_held = ok and not self._is_released and self._handle.remaining() > 0.0
-            if is_held and (transactions := open_transactions()):
-                self._forget()
-                KeptRun(self._transport, self.key, self._handle, {}).keep(transactions)
-            else:
+            with transaction_mutex():
+                if transactions := open_transactions() if is_held else []:
+                    self._forget()
+                    KeptRun(self._transport, self.key, self._handle, {}).keep(transactions)
+            if not transactions:
                 yield from self._end_by(self._handle.end(ok, code, reason))
         except Error:
             self._reported = None

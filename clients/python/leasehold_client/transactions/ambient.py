@@ -6,10 +6,11 @@ from __future__ import annotations
 import contextlib
 import functools
 import sys
+import threading
 from collections.abc import Callable
 from typing import Any
 
-from ..block_stack import caller, covers, open_blocks, shares_locks
+from ..block_stack import covers, open_blocks, shares_locks
 from ..drivers import run
 from ..errors import Error, Lost, Nested, TransactionError
 from ..logs import warn
@@ -100,7 +101,13 @@ def open_transactions() -> list[TransactionWatch]:
 
 
 def fenced_watches() -> list[TransactionWatch]:
-    return [it._watch for owner, it, _ in open_blocks() if it._watch and owner() is caller()]
+    """Includes the transactions whose context this task or thread inherited."""
+    return [watch for _, it, _ in open_blocks() if (watch := it._watch)]
+
+
+def transaction_mutex() -> contextlib.AbstractContextManager[Any]:
+    """Guards the kept locks against other threads that inherited the same context."""
+    return watches[0].mutex if (watches := fenced_watches()) else contextlib.nullcontext()
 
 
 def reject_old_snapshot(keys: list[str]) -> None:
@@ -188,15 +195,16 @@ class Loan:
     _must_release = False
 
     def __init__(self, kept: KeptLock) -> None:
-        self.kept, kept.loan = kept, self
+        self.kept, kept.loan, self._mutex = kept, self, transaction_mutex()
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.kept._handle, name)
 
     def release(self) -> Steps[bool]:
-        if self.kept.loan is self:
-            self.kept.loan = None
-            self._must_release = not self.kept.savepoints
+        with self._mutex:
+            if self.kept.loan is self:
+                self.kept.loan = None
+                self._must_release = not self.kept.savepoints
         if self._must_release:
             return (yield from self.kept._release())
         return self.kept._handle.remaining() > 0.0
@@ -207,10 +215,15 @@ class TransactionWatch:
 
     #: Whether this is a fenced transaction on MySQL with REPEATABLE READ.
     reads_snapshot = False
+    #: The connection, if this is a fenced transaction in Django.
+    django_connection: Any = None
 
     def __init__(self) -> None:
         #: An ordered set.
         self.locks: dict[KeptLock, None] = {}
+        #: The `TaskTurn` of each request that the work has made.
+        self.turns: list[Any] = []
+        self.mutex: contextlib.AbstractContextManager[Any] = threading.RLock()
 
     def savepoints(self) -> list[str | None]:
         return []
@@ -220,7 +233,7 @@ class TransactionWatch:
 
     def check(self) -> None:
         """Raises Lost if another holder may have read the data that is about to be committed."""
-        for kept in self.locks:
+        for kept in list(self.locks):
             if kept.process is this_process() and kept._handle.remaining() <= 0.0:
                 raise Lost(
                     f"the lock on {kept.key!r} was lost before the end of its transaction, which "
@@ -228,11 +241,12 @@ class TransactionWatch:
                 )
 
     def end(self, is_committed: bool) -> Steps[None]:
-        locks, self.locks = self.locks, {}
-        for kept in locks:
-            kept.is_rolled_back |= not is_committed
-            del kept.savepoints[self]
-        ended = [it for it in locks if not it.savepoints and it.loan is None]
+        with self.mutex:
+            locks, self.locks = self.locks, {}
+            for kept in locks:
+                kept.is_rolled_back |= not is_committed
+                del kept.savepoints[self]
+            ended = [it for it in locks if not it.savepoints and it.loan is None]
         for releasing in [started(it._release()) for it in ended if it.process is this_process()]:
             with contextlib.suppress(Error):  # it would make a commit look like a failure
                 yield from releasing
@@ -327,14 +341,18 @@ def keep_lock(
 
 def kept_locks(transport: Transport) -> list[KeptLock]:
     """Returns the locks in this store that the caller's transactions keep, and no hold uses."""
-    locks = {it: None for watch in fenced_watches() for it in watch.locks}
+    watches = fenced_watches()
+    locks = {it: None for watch in watches for it in list(watch.locks)}
+    own = {*watches, *[watch_of(it.django_connection) for it in watches]}
     for watch in filter(None, map(watch_of, django_connections())):
         watch.end_in_test()  # an `atomic` block without a savepoint exits unnoticed
         locks.update(watch.locks)
+        own.add(watch)
     return [
         it
         for it in locks
         if it.loan is None
+        and own.issuperset(it.savepoints)
         and it.process is this_process()
         and shares_locks(it._transport, transport)
         and it._handle.remaining() > 0.0

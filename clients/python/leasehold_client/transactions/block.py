@@ -22,7 +22,7 @@ from ..recipes.results import ResultCodec
 from ..steps import Steps, running_task
 from ..wishes import DEFAULT_TTL, check_times, in_seconds, listed_keys, ttl_in_seconds
 from .adapter import run_blocking
-from .ambient import FRESH_READS_SQL, TransactionWatch
+from .ambient import FRESH_READS_SQL, TransactionWatch, fenced_watches
 from .locking import Transaction, lock_for_transaction
 from .protocol import Attempt, message_of
 from .unfinished import unfinished_parts
@@ -111,7 +111,11 @@ class TransactionBlock(NoTruthValue):
             if held.remaining() <= 0.0:
                 raise attempt.problem("lost")
             attempt.adapter.guard_work(attempt.problem)
-            held._watch = None if attempt.adapter.is_ambient else self._watch
+            if attempt.adapter.is_ambient:
+                self._watch.django_connection = held.connection
+            if outer := fenced_watches():
+                self._watch.mutex = outer[0].mutex
+            held._watch = self._watch
 
     def _reports_loss(self, error: BaseException | None) -> bool:
         is_loss = isinstance(error, Lost) and not isinstance(error, Stale)
@@ -146,7 +150,7 @@ class TransactionBlock(NoTruthValue):
         if (held := self._claim.held) is None:
             self._claim.abandon()
             return
-        held._runner = None
+        held._runner = held._watch = None  # tasks that outlive the work are now ordinary callers
         adapter = self._attempt.adapter
         for steps in (self._watch.end(bool(adapter.is_committed)), held._release()):
             with contextlib.suppress(Exception):  # an error would make the caller repeat the work

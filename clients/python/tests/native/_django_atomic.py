@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from unittest import mock
 
+from asgiref.sync import async_to_sync, sync_to_async
 from bank.models import Account
 from bank.views import add
 from django.db import connection, transaction
@@ -141,6 +142,19 @@ class RolledBack(Cases, TestCase):
 
 class Committed(Cases, TransactionTestCase):
     databases = "__all__"
+
+    def test_async_code_joins_a_fenced_transaction(self) -> None:
+        async def deposit() -> None:
+            async with client.lock(self.key):
+                await sync_to_async(add)(1, 1)
+
+        with client.transaction(self.other, connection):
+            for _ in range(2):
+                async_to_sync(deposit)()
+                self.assertTrue(client.is_locked(self.key))
+                with client.lock(self.key):
+                    add(1, 1)
+        self.assertEqual((client.is_locked(self.key), add(1, 0)), (False, 4))
 
     def test_no_deposit_is_lost(self) -> None:
         def deposit(lock: Callable[[], Any]) -> None:

@@ -35,7 +35,7 @@ urlpatterns = [path("<int:number>", deposit), path("atomic", lambda request: dep
 
 class DjangoTest(unittest.TestCase):
     def passes(
-        self, engine: str, more: str = "", *flags: str, tests: int = 40, **given: Any
+        self, engine: str, more: str = "", *flags: str, tests: int = 41, **given: Any
     ) -> None:
         page = pathlib.Path(os.environ["CHECKOUT"], "docs/recipes/django.md").read_text()
         settings, views = re.findall(r"^```python\n(.*?)^```", page, re.S | re.M)
