@@ -324,7 +324,8 @@ fn a_hold_is_renewed_while_its_file_hangs() {
     fs::remove_file(lab.path("secret")).unwrap();
     assert!(Command::new("mkfifo").arg(lab.path("secret")).status().unwrap().success());
     redis.cli(&["CLIENT", "KILL", "USER", "u0"]);
-    let end = || redis.cli(&["PEXPIRETIME", "k"]);
+    let lock = redis.lock_key("k").unwrap();
+    let end = || redis.cli(&["GET", &lock]);
     let before = end();
     eventually("a renewal", || (end() != before).then_some(()));
     fs::write(lab.path("end"), "").unwrap();

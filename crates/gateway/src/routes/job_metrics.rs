@@ -119,7 +119,7 @@ mod tests {
     #[tokio::test]
     async fn the_limit_of_the_labels_hides_no_failed_job() {
         let client = Client::open("memory:").unwrap();
-        for (key, ok) in [("a", true), ("z\"\\\n", false)] {
+        for (key, ok) in [("a", true), ("z\n\"\\", false)] {
             let job = client.job(key, Schedule::version("v1").unwrap()).unwrap();
             let Begin::Turn(turn) = job.begin().await.unwrap() else { panic!("not due") };
             turn.end(ok, None).await.unwrap();
@@ -127,7 +127,7 @@ mod tests {
         let mut jobs = client.job_statuses("").await.unwrap();
         jobs.splice(..1, vec![jobs[0].clone(); MAX_JOBS + 9]);
         let text = render(&jobs, |_| true);
-        assert!(text.contains(r#"leasehold_job_last_result{key="z\"\\\n"} 0"#), "{text}");
+        assert!(text.contains(r#"leasehold_job_last_result{key="z\n\"\\"} 0"#), "{text}");
         assert_eq!(text.matches("leasehold_job_overdue{").count(), MAX_JOBS);
         assert!(text.contains("leasehold_jobs_left_out 10\n"), "{text}");
         assert!(text.contains("leasehold_jobs_unwatched 0\n"), "{text}");

@@ -56,7 +56,7 @@ async fn no_fence_is_ahead_of_a_slow_clock() {
     let (since, began) = (Timestamp::now(), Instant::now());
     tokio::spawn(serve(listener, since));
     let url = format!("kubernetes://a?kubeconfig={}&timeout=1m", file.path().display());
-    let mutex = Client::open(&url).unwrap().mutex("k").unwrap();
+    let mutex = Client::builder().url(&url).ignoring_closing().build().unwrap().mutex("k").unwrap();
     while began.elapsed() < Duration::from_secs(3) {
         let guard = soon(mutex.lock()).await.unwrap();
         let fence = i64::try_from(guard.fence().get()).unwrap();
