@@ -136,7 +136,7 @@ fn history_says_when_it_has_dropped_actions() {
 #[test]
 fn a_pattern_is_not_frozen_but_a_known_key_is() {
     let lab = Lab::new();
-    for key in ["deploy/*", "deploy/", "web-?"] {
+    for key in ["deploy/*", "deploy/", "web-?", "deploy/{a,b}", "deploy/[ab]"] {
         shows(&lab.run(&["freeze", key, "--reason", "audit"]), 64, &["patterns"]);
         shows(&lab.run(&["unfreeze", key]), 64, &["patterns"]);
         shows(&lab.run(&["run", key, "--", "true"]), 0, &[]);

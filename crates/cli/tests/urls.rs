@@ -63,6 +63,7 @@ fn redis_verifies_as_much_as_the_url_requests() {
         let done = try_lock(&format!("{}?{options}", server.tls_url()), &[]);
         assert_eq!(done.code == Some(0), connects, "{options}: {done:?}");
         assert!(connects || done.stderr.contains("certificate"), "{options}: {done:?}");
+        assert!(options != "family=0" || done.stderr.contains("ssl_cert_reqs=none"), "{done:?}");
     }
 }
 

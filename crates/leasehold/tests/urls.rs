@@ -92,6 +92,7 @@ fn the_advice_for_an_option_of_another_client_works() {
         ("postgres://h?ssl=maybe", "sslmode=require", "postgres://h?sslmode=require"),
         ("postgres://h?tls=require", "called `sslmode`", "postgres://h?sslmode=require"),
         ("rediss://h?cacert=/c", "called `ca`", "rediss://h?ca=/c"),
+        ("redis://h?ssl_cert_reqs=required", "rediss://", "rediss://h?ssl_cert_reqs=required"),
         ("redis://h?ssl_ca_certs=/c", "rediss:", "rediss://h?ssl_ca_certs=/c"),
         ("postgresql://h/db?schema=public", "Remove `schema`", "postgresql://h/db"),
         ("postgres://h?sslidentity=/i.p12", "sslkey", "postgres://h?sslcert=/c&sslkey=/k"),

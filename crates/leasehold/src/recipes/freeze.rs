@@ -151,7 +151,7 @@ impl Client {
 /// history. Such keys are valid, but an operator who means a pattern would affect nothing.
 async fn reject_pattern(lock: &Lock, attempt: &'static str) -> Result<()> {
     let (handle, key) = (lock.handle(), lock.key());
-    if !key.as_str().contains(['*', '?']) && !key.as_str().ends_with('/') {
+    if !key.as_str().contains(['*', '?', '[', ',']) && !key.as_str().ends_with('/') {
         return Ok(());
     }
     let line = read_queue(lock).await?;

@@ -280,7 +280,9 @@ impl Config {
         options: &mut Options,
         provider: Option<&CredentialsProvider>,
     ) -> Result<Self> {
-        let tls = options.tls()?.zip(Some(foreign::verification(options)?));
+        let files = options.tls()?;
+        let verification = foreign::verification(options, files.is_some())?;
+        let tls = files.zip(Some(verification));
         let mut login = Authenticator::of_url(user.clone(), password, options, provider)?;
         let lacks_password = user.is_some() && !login.has_password();
         if lacks_password && url.has_colon {

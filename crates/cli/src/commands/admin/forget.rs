@@ -13,25 +13,23 @@ pub(crate) async fn forget(args: &ForgetArgs, common: &Common, output: Output) -
     let client = plain_client(common)?;
     let key = args.key.as_str();
     let reason = args.reason.as_ref().map_or("", Note::as_str);
-    let outcome =
-        match client.on_behalf_of(&operator(&client), reason).forget(args.key.clone()).await? {
-            Forgotten::Held(ahead) => {
-                let by =
-                    ahead.holder.as_ref().map_or_else(|| "another client".to_owned(), describe);
-                let message = format!(
-                    "cannot forget {key:?} because it is held by {by}. Retry after it is released"
-                );
-                Err(Failure::new(exit::BUSY, message))
-            }
-            Forgotten::Done => {
-                output.note(format_args!("deleted the stored state of {key:?}"));
-                Ok(Outcome::OK)
-            }
-            _ => {
-                output.note(format_args!("{key:?} has no stored state"));
-                Ok(Outcome::OK)
-            }
-        };
+    let forgotten = client.on_behalf_of(&operator(&client), reason).forget(args.key.clone()).await;
     Backend::Store(client).close().await;
-    outcome
+    match forgotten? {
+        Forgotten::Held(ahead) => {
+            let by = ahead.holder.as_ref().map_or_else(|| "another client".to_owned(), describe);
+            let message = format!(
+                "cannot forget {key:?} because it is held by {by}. Retry after it is released"
+            );
+            Err(Failure::new(exit::BUSY, message))
+        }
+        Forgotten::Done => {
+            output.note(format_args!("deleted the stored state of {key:?}"));
+            Ok(Outcome::OK)
+        }
+        _ => {
+            output.note(format_args!("{key:?} has no stored state"));
+            Ok(Outcome::OK)
+        }
+    }
 }

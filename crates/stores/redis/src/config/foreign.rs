@@ -120,7 +120,7 @@ fn with_our_names(url: &StoreUrl<'_>, known: &[&'static str]) -> Result<Options>
 }
 
 /// Returns the weakest verification that the options request. Without any, it is complete.
-pub(super) fn verification(options: &mut Options) -> Result<Verification> {
+pub(super) fn verification(options: &mut Options, has_tls: bool) -> Result<Verification> {
     let mut chosen = Vec::new();
     for (name, treatment) in rows() {
         let Verifies(choices) = treatment else { continue };
@@ -128,6 +128,12 @@ pub(super) fn verification(options: &mut Options) -> Result<Verification> {
         chosen.extend(options.read(name, &firsts.join(" or "), |value| {
             choices.iter().find(|(words, _)| is_among(words, value)).map(|it| it.1)
         })?);
+    }
+    if !has_tls && chosen.contains(&Full) {
+        return Err(invalid(
+            "the URL asks to verify the server's certificate, but does not use TLS. Use rediss://, \
+             or remove the option",
+        ));
     }
     Ok([Nothing, AnyName].into_iter().find(|it| chosen.contains(it)).unwrap_or(Full))
 }

@@ -16,7 +16,16 @@ pub(super) async fn dial(
             Ok((Box::new(net::connect_unix(path).await.map_err(dial::unreachable)?), None))
         }
         Address::Tcp(Member { host, port }) => {
-            dial::dial_verifying(host, *port, tls.map(|(files, checks)| (files, *checks))).await
+            let tls = tls.map(|(files, checks)| (files, *checks));
+            dial::dial_verifying(host, *port, tls).await.map_err(with_remedy)
         }
     }
+}
+
+fn with_remedy(mut failure: Failure) -> Failure {
+    if failure.detail.contains("`?ca=`") {
+        failure.detail += ". If your provider publishes no CA, `?ssl_cert_reqs=none` encrypts \
+                           without verifying the server";
+    }
+    failure
 }
