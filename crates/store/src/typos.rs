@@ -1,7 +1,8 @@
 //! Detects typos that would leave a URL valid but change its meaning, such as a second `?` or an
 //! unexpanded variable. Such a URL would select other locks, or lose its TLS settings.
 //!
-//! The checks see the text before it is decoded, so percent-encoding makes any value acceptable.
+//! The checks see the text before it is decoded, so percent-encoding makes a value acceptable. To
+//! keep `NAME=` after a separator, encode the `=` too.
 
 use crate::error::Result;
 use crate::text::invalid;

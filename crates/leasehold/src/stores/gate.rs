@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
+use futures::stream::{FuturesUnordered, StreamExt as _};
 use leasehold_core::{Key, Moment};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::flight::{self, Flight};
@@ -35,6 +36,7 @@ const REFRESH_AGE: Duration = Duration::from_secs(8);
 pub(crate) const DRAIN_TIME: Duration = Duration::from_secs(11);
 /// How soon a read that failed, or found the store closed, is repeated in the background.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+const STALLED_AFTER: Duration = Duration::from_millis(500);
 const MIN_READ_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The body of the record.
@@ -145,11 +147,15 @@ impl Gate {
 
     /// Waits until such a claim is covered. Fails if the store is closed or cannot be read.
     pub(crate) async fn confirm(&self, acknowledged: Moment) -> Result<()> {
+        let (mut reads, mut patience) = (FuturesUnordered::new(), STALLED_AFTER);
         while let Some((reader, last)) = self.0.as_deref().filter(|_| !self.covers(acknowledged)) {
-            match reader.start(last).await {
-                Some(outcome) => outcome?,
+            // A read may be lost or only slow, so it keeps running next to the following one.
+            reads.push(reader.start(last));
+            match tokio::time::timeout(patience, reads.next()).await {
+                Ok(Some(Some(outcome))) => outcome?,
                 // The runtime that ran the read was shut down.
-                None => reader.read().await?,
+                Ok(_) => reader.read().await?,
+                Err(_) => patience *= 2,
             }
         }
         Ok(())
@@ -183,10 +189,13 @@ struct Reader {
 }
 
 impl Reader {
-    /// Returns the read that is in flight, or starts one.
+    /// Returns the read that is in flight, or starts one if there is none or it has stalled.
     fn start(&self, last: &LastRead) -> Flight<Result<()>> {
         let mut last = last.lock();
-        if let Some((read, _)) = last.as_ref().filter(|it| it.0.clone().now_or_never().is_none()) {
+        if let Some((read, began)) = last.as_ref()
+            && clock::now().since(*began) < STALLED_AFTER
+            && read.clone().now_or_never().is_none()
+        {
             return read.clone();
         }
         let reader = self.clone();

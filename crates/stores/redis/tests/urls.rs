@@ -119,7 +119,7 @@ fn an_invalid_url_is_refused_without_showing_the_password() {
         ("redis://u:secret@h/-1", "database"),
         ("redis://u:secret@h/1/2", "database"),
         ("redis://u:secret@h/4294967296", "database"),
-        ("redis://u:secret@h?db=1", "unknown"),
+        ("redis://u:secret@h/2?db=1", "`db`"),
         ("redis://u:secret@h?timeout=2", "timeout"),
         ("redis://u:secret@h?timeout=0s", "timeout"),
         ("redis://u:secret@h?timeout=1h", "timeout"),

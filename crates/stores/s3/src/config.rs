@@ -218,7 +218,7 @@ mod tests {
             ("gs://b?region=SECRET", "is unknown"),
             ("s3://b?region=a.SECRET/", "`region` must be"),
             ("s3://b?endpoint=https://id:SECRET%40h", "`endpoint` must be"),
-            ("az://b?endpoint=https://h/%3Fsig=SECRET", "`endpoint` must be"),
+            ("az://b?endpoint=https://h/%3Fsig=SECRET", "`endpoint` contains"),
             ("s3://b?endpoint=ftp://SECRET", "`endpoint` must be"),
         ] {
             let Err(error) = Config::parse(url) else { panic!("{url}") };

@@ -56,7 +56,8 @@ async fn a_cluster_that_looks_like_one_server_renews_all_holds() {
     let lost = vec![never.id];
     let renewed = node.try_renew(&[first, never, second]).await.unwrap();
     assert_eq!(renewed, Renewed::Extended { lost });
-    let client = Client::open(&url).unwrap();
+    // This proxy only reaches one node, which lacks the record that closes a store.
+    let client = Client::builder().url(&url).ignoring_closing().build().unwrap();
     let locks = [3, 4].map(|number| client.mutex(key_of(0, number)).unwrap());
     assert_eq!(soon(client.lock_all(locks)).await.unwrap().len(), 2);
 }
