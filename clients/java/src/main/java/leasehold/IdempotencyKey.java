@@ -269,7 +269,6 @@ public final class IdempotencyKey {
         if (result instanceof Nested<?> nested) {
             nested.failIfHolding();
         }
-        Scopes.rejectLazy(hold, result);
         Throwable failure = connection.scopes().awaitResult(hold, result);
         if (failure instanceof NoResult inner) {
             throw notDone(key, inner);

@@ -121,7 +121,7 @@ public final class Leasehold implements AutoCloseable {
     /**
      * Acquires a lock, runs the work, releases the lock and returns the work's result. The lock belongs to this thread,
      * so waits inside the work take part in deadlock detection. If the work returns a future, the call waits for it.
-     * A {@code Stream}, an {@code Iterator} or a reactive result such as a {@code Mono} has not run, and is rejected.
+     * A reactive result such as a {@code Mono} has not started, and is rejected.
      * <pre>{@code
      * String receipt = client.withLock("orders/42", options, hold -> ship(hold.fence()));
      * }</pre>

@@ -4,13 +4,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.stream.BaseStream;
 import java.util.stream.Stream;
 import leasehold.concurrent.Pending;
 import leasehold.internal.AmbientTransaction;
@@ -236,19 +234,9 @@ final class Scopes {
     <T, E extends Exception> T runBlock(Hold hold, LockOptions options, Leasehold.Block<T, E> work) throws E {
         return runInScope(hold, options, own -> {
             T result = work.apply(own);
-            rejectLazy(own, result);
             awaitResult(own, result);
             return result;
         });
-    }
-
-    /** Throws if the result computes its elements only when the caller reads them. */
-    static void rejectLazy(Hold hold, Object result) {
-        if (result instanceof BaseStream || result instanceof Iterator) {
-            throw new LeaseholdException("invalid", "the work for \"" + hold.key() + "\" returned a lazy "
-                    + (result instanceof BaseStream ? "Stream" : "Iterator") + ", which would only run after the"
-                    + " release. Collect it inside the work, as in `hold -> stream.toList()`");
-        }
     }
 
     /** Waits for a result that is a future and returns its failure, or throws if it is work that has not started. */

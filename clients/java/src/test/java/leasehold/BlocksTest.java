@@ -16,8 +16,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import leasehold.LeaseholdException.NoResult;
 import leasehold.concurrent.Pending;
 import org.junit.jupiter.api.AutoClose;
@@ -139,30 +137,6 @@ class BlocksTest {
         CompletableFuture<Object> failing = new CompletableFuture<>().orTimeout(200, TimeUnit.MILLISECONDS);
         assertSame(failing, id.run(Site.LONG, writer, hold -> failing));
         assertEquals("ran", id.run(hold -> "ran"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"stream", "ints", "iterator"})
-    void aLazyResultIsRejectedAndNotRecorded(String kind) throws Exception {
-        Leasehold.Block<Object, RuntimeException> work = hold -> switch (kind) {
-            case "stream" -> Stream.of(1).map(item -> hold.isHeld());
-            case "ints" -> IntStream.range(0, 2).filter(item -> hold.isHeld());
-            default -> Stream.of(1).map(item -> hold.isHeld()).iterator();
-        };
-        LeaseholdException rejection = assertThrows(LeaseholdException.class, () -> client.withLock("k", work));
-        assertEquals("invalid", rejection.problem());
-        assertTrue(rejection.getMessage().contains("toList()"), rejection.getMessage());
-        assertTrue(client.tryAcquire("k").orElseThrow().release());
-        IdempotencyKey id = client.idempotencyKey("id");
-        assertEquals("invalid", assertThrows(LeaseholdException.class,
-                () -> id.run(Site.LONG, new Writer(() -> "stored"), work)).problem());
-        assertEquals("ran", id.run(hold -> "ran"));
-    }
-
-    @Test
-    void collectedAndNestedStreamsAreReturned() throws Exception {
-        assertEquals(List.of(true), client.withLock("k", hold -> Stream.of(1).map(item -> hold.isHeld()).toList()));
-        assertEquals(1, client.withLock("k", hold -> List.of(Stream.of("later"))).get(0).count());
     }
 
     @Test

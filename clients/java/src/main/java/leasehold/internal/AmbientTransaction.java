@@ -1,23 +1,16 @@
 package leasehold.internal;
 
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
-import org.springframework.transaction.NoTransactionException;
-import org.springframework.transaction.interceptor.TransactionAspectSupport;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** The database transaction that is open on this thread: one of Spring's, or a fenced JDBC transaction. */
 public final class AmbientTransaction {
     private static final int TRANSACTION_IN_PROGRESS = 1568;
-    private static final boolean HAS_SPRING = hasSpring();
+    private static final Framework SPRING = findSpring();
     private static final ThreadLocal<AmbientTransaction> FENCED = new ThreadLocal<>();
     /** Differs from {@link #FENCED} if a fenced transaction is inside a transaction on another connection. */
     private static final ThreadLocal<AmbientTransaction> INNERMOST_FENCED = new ThreadLocal<>();
@@ -41,26 +34,47 @@ public final class AmbientTransaction {
         void afterCompletion(AmbientTransaction transaction);
     }
 
+    /** A framework that manages transactions. Each method corresponds to the static one with the same name. */
+    public interface Framework {
+        AmbientTransaction current();
+
+        boolean mayHaveSnapshot();
+
+        boolean isOnlyInTest();
+    }
+
     private AmbientTransaction(IntSupplier entities) {
         this.entities = entities;
     }
 
-    private static boolean hasSpring() {
+    /** Tracks a framework's transaction. Unless it {@code canLoseUpdates}, cached entities are harmless. */
+    public static AmbientTransaction ofFramework(boolean canLoseUpdates) {
+        return new AmbientTransaction(canLoseUpdates ? jpaEntities : () -> 0);
+    }
+
+    /** The adapter is loaded by name, so that the rest of the client compiles and runs without Spring. */
+    private static Framework findSpring() {
         try {
             Class<?> manager =
                     Class.forName("org.springframework.transaction.support.TransactionSynchronizationManager");
             // Spring may be on the class path while this module is on the module path.
             AmbientTransaction.class.getModule().addReads(manager.getModule());
-            return true;
         } catch (ClassNotFoundException e) {
-            return false;
+            return null;
+        }
+        try {
+            Class<?> adapter = Class.forName("leasehold.internal.spring.SpringTransactions");
+            return (Framework) adapter.getConstructor().newInstance();
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("leasehold's adapter for Spring transactions is missing. Keep the package"
+                    + " leasehold.internal.spring when you minimize the jar", e);
         }
     }
 
     /** Returns null if there is none. A Spring test's own transaction is ignored, because production lacks it. */
     public static AmbientTransaction current() {
         AmbientTransaction fenced = FENCED.get();
-        return fenced != null || !HAS_SPRING ? fenced : Spring.current();
+        return fenced != null || SPRING == null ? fenced : SPRING.current();
     }
 
     /** Makes a fenced JDBC transaction current until {@link #complete}, unless an enclosing one outlasts it. */
@@ -82,7 +96,7 @@ public final class AmbientTransaction {
                 return true;
             }
         }
-        return HAS_SPRING && Spring.mayHaveSnapshot();
+        return SPRING != null && SPRING.mayHaveSnapshot();
     }
 
     /**
@@ -90,7 +104,7 @@ public final class AmbientTransaction {
      * silently overwrite what the previous holder committed, whereas PostgreSQL rejects the write. The server does not
      * reveal whether a snapshot exists, so any earlier use of a table counts.
      */
-    private static boolean isPastFirstQuery(Connection connection) {
+    public static boolean isPastFirstQuery(Connection connection) {
         try {
             if (!List.of("MySQL", "MariaDB").contains(connection.getMetaData().getDatabaseProductName())
                     || connection.getTransactionIsolation() != Connection.TRANSACTION_REPEATABLE_READ
@@ -112,7 +126,7 @@ public final class AmbientTransaction {
 
     /** Whether the thread is in its test's transaction, and not in one that would also exist in production. */
     public static boolean isOnlyInTest() {
-        return HAS_SPRING && Spring.isOnlyInTest();
+        return SPRING != null && SPRING.isOnlyInTest();
     }
 
     /** Sets the function that counts the JPA entities that this thread has cached. */
@@ -148,6 +162,12 @@ public final class AmbientTransaction {
         return isCommitted;
     }
 
+    /** A framework knows the outcome only when its transaction completes. */
+    public void complete(boolean hasCommitted) {
+        isCommitted = hasCommitted;
+        complete();
+    }
+
     public void complete() {
         if (FENCED.get() == this) {
             FENCED.remove();
@@ -156,93 +176,5 @@ public final class AmbientTransaction {
             INNERMOST_FENCED.set(outerFenced);
         }
         participants.forEach(participant -> participant.afterCompletion(this));
-    }
-
-    /** Only this class requires spring-tx. */
-    private static final class Spring implements TransactionSynchronization {
-        private static final String TESTS = "org.springframework.test.context.transaction.TestTransaction";
-        /** {@code TestTransaction.isActive}, or null without spring-test. */
-        private static final Method IS_TEST_ACTIVE = optionalMethod(TESTS, "isActive");
-        /** {@code ConnectionHolder.getConnection}, or null without spring-jdbc. */
-        private static final Method GET_CONNECTION =
-                optionalMethod("org.springframework.jdbc.datasource.ConnectionHolder", "getConnection");
-
-        private final AmbientTransaction transaction = new AmbientTransaction(canLoseUpdates() ? jpaEntities : () -> 0);
-
-        /** A read-only transaction loses no update, and a test's transaction has already loaded its fixtures. */
-        private static boolean canLoseUpdates() {
-            return !TransactionSynchronizationManager.isCurrentTransactionReadOnly() && !isTestActive();
-        }
-
-        private static Method optionalMethod(String type, String name) {
-            ClassLoader loader = Spring.class.getClassLoader();
-            return ClassUtils.isPresent(type, loader)
-                    ? ClassUtils.getMethod(ClassUtils.resolveClassName(type, loader), name) : null;
-        }
-
-        static boolean mayHaveSnapshot() {
-            return GET_CONNECTION != null && current() != null && canLoseUpdates()
-                    && TransactionSynchronizationManager.getResourceMap().values().stream()
-                            .filter(GET_CONNECTION.getDeclaringClass()::isInstance)
-                            .map(holder -> ReflectionUtils.invokeMethod(GET_CONNECTION, holder))
-                            .anyMatch(connection -> isPastFirstQuery((Connection) connection));
-        }
-
-        static AmbientTransaction current() {
-            if (!TransactionSynchronizationManager.isSynchronizationActive()
-                    || !TransactionSynchronizationManager.isActualTransactionActive() || isOnlyInTest()) {
-                return null;
-            }
-            // Spring suspends synchronizations with their transaction, so this never finds an outer one.
-            for (TransactionSynchronization each : TransactionSynchronizationManager.getSynchronizations()) {
-                if (each instanceof Spring own) {
-                    return own.transaction.isCommitted ? null : own.transaction;
-                }
-            }
-            Spring own = new Spring();
-            TransactionSynchronizationManager.registerSynchronization(own);
-            return own.transaction;
-        }
-
-        private static boolean isTestActive() {
-            return IS_TEST_ACTIVE != null && (Boolean) ReflectionUtils.invokeMethod(IS_TEST_ACTIVE, null);
-        }
-
-        static boolean isOnlyInTest() {
-            // Child threads inherit `TestTransaction`, so also check the name, which only a test's or an aspect's
-            // transaction has. The starter binds the resource while a savepoint stands in for a fenced transaction.
-            if (!isTestActive() || TransactionSynchronizationManager.hasResource(AmbientTransaction.class)
-                    || TransactionSynchronizationManager.getCurrentTransactionName() == null) {
-                return false;
-            }
-            try {
-                TransactionAspectSupport.currentTransactionStatus();
-                return false;
-            } catch (NoTransactionException e) {
-                return true;
-            }
-        }
-
-        /** Runs first, so that the application's {@code afterCommit} callbacks count as outside the transaction. */
-        @Override
-        public int getOrder() {
-            return HIGHEST_PRECEDENCE;
-        }
-
-        @Override
-        public void afterCommit() {
-            transaction.markCommitted();
-        }
-
-        @Override
-        public void beforeCommit(boolean isReadOnly) {
-            transaction.check();
-        }
-
-        @Override
-        public void afterCompletion(int status) {
-            transaction.isCommitted = status == STATUS_COMMITTED;
-            transaction.complete();
-        }
     }
 }
