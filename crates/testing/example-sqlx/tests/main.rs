@@ -190,7 +190,7 @@ async fn inner_locks<C: Connection>(connect: impl AsyncFn() -> Result<C>) -> Res
         add(db).await
     };
     Box::pin(client.transaction(["outer"])?.run(connect(), work)).await?;
-    mutex.lock().await?;
+    mutex.lock().await?.release().await?;
     Ok(1)
 }
 

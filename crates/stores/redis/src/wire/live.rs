@@ -139,14 +139,14 @@ impl Live {
         if task.as_ref().is_some_and(|task| !task.is_finished()) {
             return;
         }
-        let (live, life) = (Arc::downgrade(self), Arc::downgrade(life));
+        let (connection, life) = (Arc::downgrade(self), Arc::downgrade(life));
         *task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
             while let Some(quarantine) = life.upgrade().and_then(|life| life.quarantine()) {
                 tokio::time::sleep(quarantine.left().min(PULSE_INTERVAL)).await;
-                let Some((live, life)) = live.upgrade().zip(life.upgrade()) else { return };
-                let reread = within(live.config.timeout, live.wire.recheck(&life, None)).await;
+                let Some((own, life)) = connection.upgrade().zip(life.upgrade()) else { return };
+                let reread = within(own.config.timeout, own.wire.recheck(&life, None)).await;
                 if reread.is_err_and(|failure| failure.is_new_life()) {
-                    return live.end(&life);
+                    return own.end(&life);
                 }
             }
         })));
