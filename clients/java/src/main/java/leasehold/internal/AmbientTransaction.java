@@ -1,15 +1,13 @@
 package leasehold.internal;
 
 import java.sql.Connection;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
+import leasehold.internal.transactions.Snapshots;
 
 /** The database transaction that is open on this thread: one of Spring's, or a fenced JDBC transaction. */
 public final class AmbientTransaction {
-    private static final int TRANSACTION_IN_PROGRESS = 1568;
     private static final Framework SPRING = findSpring();
     private static final ThreadLocal<AmbientTransaction> FENCED = new ThreadLocal<>();
     /** Differs from {@link #FENCED} if a fenced transaction is inside a transaction on another connection. */
@@ -63,11 +61,11 @@ public final class AmbientTransaction {
             return null;
         }
         try {
-            Class<?> adapter = Class.forName("leasehold.internal.spring.SpringTransactions");
+            Class<?> adapter = Class.forName("leasehold.internal.transactions.SpringTransactions");
             return (Framework) adapter.getConstructor().newInstance();
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("leasehold's adapter for Spring transactions is missing. Keep the package"
-                    + " leasehold.internal.spring when you minimize the jar", e);
+                    + " leasehold.internal.transactions when you minimize the jar", e);
         }
     }
 
@@ -92,36 +90,11 @@ public final class AmbientTransaction {
     /** Whether one of this thread's transactions could lose updates by reading data from before a new lock. */
     public static boolean mayHaveSnapshot() {
         for (AmbientTransaction each = INNERMOST_FENCED.get(); each != null; each = each.outerFenced) {
-            if (isPastFirstQuery(each.connection)) {
+            if (Snapshots.mayExist(each.connection)) {
                 return true;
             }
         }
         return SPRING != null && SPRING.mayHaveSnapshot();
-    }
-
-    /**
-     * Detects a MySQL or MariaDB transaction whose reads may be older than a new lock. Under REPEATABLE READ, it would
-     * silently overwrite what the previous holder committed, whereas PostgreSQL rejects the write. The server does not
-     * reveal whether a snapshot exists, so any earlier use of a table counts.
-     */
-    public static boolean isPastFirstQuery(Connection connection) {
-        try {
-            if (!List.of("MySQL", "MariaDB").contains(connection.getMetaData().getDatabaseProductName())
-                    || connection.getTransactionIsolation() != Connection.TRANSACTION_REPEATABLE_READ
-                    || connection.isReadOnly()) {
-                return false;
-            }
-            try (Statement statement = connection.createStatement()) {
-                statement.execute("SET TRANSACTION READ WRITE");
-            }
-            return false;
-        } catch (SQLException e) {
-            if (e.getErrorCode() == TRANSACTION_IN_PROGRESS) {
-                return true;
-            }
-            throw new IllegalStateException("did not lock, because the open transaction's connection failed. Roll the"
-                    + " transaction back and retry", e);
-        }
     }
 
     /** Whether the thread is in its test's transaction, and not in one that would also exist in production. */

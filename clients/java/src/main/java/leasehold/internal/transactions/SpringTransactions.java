@@ -1,4 +1,4 @@
-package leasehold.internal.spring;
+package leasehold.internal.transactions;
 
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -36,7 +36,7 @@ public final class SpringTransactions implements AmbientTransaction.Framework {
                 && TransactionSynchronizationManager.getResourceMap().values().stream()
                         .filter(GET_CONNECTION.getDeclaringClass()::isInstance)
                         .map(holder -> ReflectionUtils.invokeMethod(GET_CONNECTION, holder))
-                        .anyMatch(connection -> AmbientTransaction.isPastFirstQuery((Connection) connection));
+                        .anyMatch(connection -> Snapshots.mayExist((Connection) connection));
     }
 
     @Override
