@@ -221,7 +221,8 @@ def status_during_the_wait(scene, status):
     """The client has had a response from the gateway before."""
     scene.proxy.rule = lambda it: it.shorten_wait().forward()
     holder, client = scene.rival(), scene.client(wait=80)
-    eventually(lambda: len(scene.proxy.log) >= 2, "the wait")
+    probes = ("readyz", "healthz")
+    eventually(lambda: sum(verb not in probes for _, verb, _ in scene.proxy.log) >= 2, "the wait")
     outage(scene, status)
     holder.finish()
     return client.outcome()
