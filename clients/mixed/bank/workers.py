@@ -79,7 +79,8 @@ class Worker:
 
     async def start(self) -> None:
         self.url = self.url or self.books.url(await self.relay.listen())
-        arguments = [f"redis://127.0.0.1:{self.redis.port}", str(int(TTL * 1000)), self.url]
+        store = f"redis://127.0.0.1:{self.redis.port}?durability=none"
+        arguments = [store, str(int(TTL * 1000)), self.url]
         command = [*DIES_WITH_US, *COMMANDS[self.language], *arguments]
         with open(f"bank-{self.books.dialect}-{self.language}.log", "a") as log:
             self.process = await asyncio.create_subprocess_exec(
