@@ -11,12 +11,12 @@ use leasehold::{
 };
 use leasehold_operations::json::{History, Incidents, Pause};
 use leasehold_operations::{Ended, process_environment};
+use leasehold_remote::{HoldStatus, JobList, Remote, Retry};
 use leasehold_store::error::QuarantineLeft;
 use leasehold_system::process::{USER_VARIABLES, user_id};
 
 use crate::config::settings::Settings;
 use crate::exit::Failure;
-use crate::remote::{HoldStatus, JobList, Remote, Retry};
 
 #[derive(Debug)]
 pub(crate) enum Backend {

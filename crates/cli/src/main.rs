@@ -16,7 +16,6 @@ mod metrics;
 mod missing_feature;
 mod otel;
 mod output;
-mod remote;
 mod stderr;
 mod web;
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use leasehold_operations::Origin;
+use leasehold_remote::Need;
 use leasehold_system::signal::Signal;
 use serde::Serialize;
 
@@ -15,7 +16,6 @@ use crate::exec::signals::Signals;
 use crate::exec::waiting::{self, WaitOutcome};
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
-use crate::remote::Need;
 
 /// The JSON output. The field names are part of the interface.
 #[derive(Serialize)]

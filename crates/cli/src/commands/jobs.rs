@@ -9,6 +9,7 @@ use anstyle::{AnsiColor, Style};
 use leasehold::internal::input::quoted;
 use leasehold::{JobHealth, JobVerdict, RunState};
 use leasehold_operations::json::{Job, OperatorAction, PastRun};
+use leasehold_remote::JobList;
 use serde::Serialize;
 
 use self::health::{health, verdict};
@@ -21,7 +22,6 @@ use crate::duration::{show, show_time};
 use crate::exec::job::{describe_pause, not_started, own_reason, shown_code, signal_suffix};
 use crate::exit::{self, Failure, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
-use crate::remote::JobList;
 
 const ALARM_STYLE: Style = AnsiColor::Red.on_default().bold();
 

@@ -6,6 +6,7 @@ use futures::FutureExt as _;
 use futures::future::OptionFuture;
 use leasehold::{Client, Limiter, clock};
 use leasehold_operations::RateRequest;
+use leasehold_remote::{Permits, Remote};
 use leasehold_system::command::replace_this_process;
 use serde::Serialize;
 
@@ -18,7 +19,6 @@ use crate::exec::child::{cannot_start, predict_start_failure};
 use crate::exec::signals;
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
-use crate::remote::{Permits, Remote};
 
 /// The help text for `--when-unavailable` quotes the sum of this and the limiter's one-second
 /// timeout, so keep them in sync.

@@ -10,6 +10,7 @@ use leasehold::{
 };
 use leasehold_operations::json::millis;
 use leasehold_operations::{ANSWER, IdempotentRequest, LockRequest};
+use leasehold_remote::{JobStart, Need, Remote, Skip, Waiter};
 
 use crate::args::{
     ChoiceArgs, CommandArgs, Common, IdempotentArgs, KeyWithSharing, OnceArgs, Sharing,
@@ -31,7 +32,6 @@ use crate::exit::{self, Failure, Outcome};
 use crate::metrics::MetricsFile;
 use crate::otel;
 use crate::output::Output;
-use crate::remote::{JobStart, Need, Remote, Skip, Waiter};
 
 /// The initial and maximum delay before acquiring the lock again, if it was granted but the job run
 /// or leadership term could not be started.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use leasehold::{ClientBuilder, ErrorKind, Key, Leader, Partition, Released, Turn};
+use leasehold_remote::{RemoteTurn, RunEnd};
 use leasehold_system::command::{Ended, LONGEST_VARIABLE};
 use leasehold_system::signal::Signal;
 use leasehold_system::terminal::Terminal;
@@ -26,7 +27,6 @@ use crate::exit::{self, Failure, Outcome};
 use crate::log;
 use crate::otel;
 use crate::output::Output;
-use crate::remote::{RemoteTurn, RunEnd};
 
 /// How long to wait for the store to confirm a release. An unreleased hold expires after its TTL.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use futures::future::{self, BoxFuture, FutureExt as _};
 use leasehold::{Fence, Guard, Key, Moment, Released};
-
-use crate::remote::Lease;
+use leasehold_remote::Lease;
 
 /// What the supervisor needs to know about a hold, whether a store or a gateway granted it.
 pub(crate) trait Held: Debug {

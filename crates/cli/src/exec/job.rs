@@ -6,13 +6,13 @@ use leasehold::internal::input::quoted;
 use leasehold::{Begin, Client, Job, Moment, RunState, Schedule, clock};
 use leasehold_operations::json::{Job as Run, Pause, Times, millis};
 use leasehold_operations::{ErrorCodes, JobRequest};
+use leasehold_remote::Skip;
 
 use crate::args::OnceArgs;
 use crate::config::settings::Settings;
 use crate::duration::{WaitTime, show, show_time};
 use crate::exit::{Failure, Outcome};
 use crate::output::{Output, printable};
-use crate::remote::Skip;
 
 /// The default `--no-later-than`.
 const DEFAULT_CRON_LATENESS: Duration = Duration::from_mins(5);

@@ -3,11 +3,11 @@
 use std::io::{self, Read as _};
 
 use leasehold::{IdempotencyKey, Processing, Released};
+use leasehold_remote::RemoteWork;
 use tempfile::TempPath;
 
 use crate::exec::holds::Held;
 use crate::output::Output;
-use crate::remote::RemoteWork;
 
 /// The right to do the work for an idempotency key.
 #[derive(Debug)]

@@ -10,6 +10,7 @@ use std::time::Duration;
 use leasehold::{Ahead, Attempt, AttemptAll, Client, Guard, Key, Lock, Party, Pool, Wait, clock};
 use leasehold_operations::LockRequest;
 use leasehold_operations::json::names_span;
+use leasehold_remote::{Need, Remote, Waited, Waiter};
 use leasehold_system::signal::Signal;
 
 use self::status_line::StatusLine;
@@ -20,7 +21,6 @@ use crate::exec::holds::Hold;
 use crate::exec::signals::Signals;
 use crate::exit::{self, Failure};
 use crate::output::{Output, printable};
-use crate::remote::{Need, Remote, Waited, Waiter};
 
 /// The minimum and maximum interval between checks of what the holder is itself waiting for. Each
 /// check reads the queue of every key that has waiters.

@@ -2,8 +2,7 @@
 
 use leasehold::{JobHealth, JobVerdict};
 use leasehold_operations::json::Job;
-
-use crate::remote::JobList;
+use leasehold_remote::JobList;
 
 /// Every job in a list has a health. One without it must not pass for healthy.
 pub(super) fn health(job: &Job) -> JobHealth {

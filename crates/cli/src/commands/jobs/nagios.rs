@@ -2,11 +2,11 @@
 
 use leasehold::internal::input::message;
 use leasehold::{JobHealth, JobVerdict};
+use leasehold_remote::JobList;
 
 use super::health::{self, verdict};
 use crate::exit::{self, Outcome};
 use crate::output::Output;
-use crate::remote::JobList;
 
 const MAX_NAMED_JOBS: usize = 3;
 

@@ -22,7 +22,7 @@ use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
 use tokio_rustls::TlsConnector;
 
-use super::address::Address;
+use crate::address::Address;
 
 type BoxError = Box<dyn StdError + Send + Sync>;
 
@@ -30,13 +30,13 @@ const USER_AGENT: &str = concat!("leasehold/", env!("CARGO_PKG_VERSION"));
 const MAX_RESPONSE_BYTES: usize = 256 << 20;
 
 /// A connection to a gateway, on which nothing has been sent yet.
-pub(super) struct Connection<'a> {
+pub(crate) struct Connection<'a> {
     address: &'a Address,
     stream: Box<dyn Stream>,
 }
 
 impl<'a> Connection<'a> {
-    pub(super) async fn open(address: &'a Address) -> Result<Self, Failure> {
+    pub(crate) async fn open(address: &'a Address) -> Result<Self, Failure> {
         let Address { server, tls, proxy, .. } = address;
         let mut stream = match proxy {
             Some(proxy) => dial_proxy(proxy).await?,
@@ -52,7 +52,7 @@ impl<'a> Connection<'a> {
     }
 
     /// Sends a POST if there is a `body`, and otherwise a GET.
-    pub(super) async fn exchange(
+    pub(crate) async fn exchange(
         self,
         path: &str,
         body: Option<String>,

@@ -12,7 +12,7 @@ use leasehold_store::failure::{Failure, Sign};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::address::TOKEN_VARIABLE;
+use crate::address::TOKEN_VARIABLE;
 
 /// Problems that are not retried at another gateway. Any other may be specific to one gateway, or
 /// temporary.
@@ -32,56 +32,56 @@ const FINAL_PROBLEMS: [(Kind, ErrorKind); 11] = [
 
 /// The body of a gateway's error response. It is empty if the error did not come from a gateway.
 #[derive(Default, Deserialize)]
-pub(super) struct Problem {
+pub(crate) struct Problem {
     #[serde(rename = "type")]
     page: String,
     detail: String,
-    pub(super) reason: Option<String>,
-    pub(super) holder: Option<leasehold_operations::json::Party>,
-    pub(super) place: Option<String>,
-    pub(super) decision: Option<Value>,
+    pub(crate) reason: Option<String>,
+    pub(crate) holder: Option<leasehold_operations::json::Party>,
+    pub(crate) place: Option<String>,
+    pub(crate) decision: Option<Value>,
     #[serde(skip)]
-    pub(super) is_gateway_too_old: bool,
+    pub(crate) is_gateway_too_old: bool,
 }
 
 impl Sign for Problem {}
 
 impl Problem {
-    pub(super) fn has_kind(&self, kind: Kind) -> bool {
+    pub(crate) fn has_kind(&self, kind: Kind) -> bool {
         self.page.rsplit_once('#').is_some_and(|(_, name)| name == kind.name())
     }
 
     /// Whether every gateway of the store would respond in the same way.
-    pub(super) fn is_final(&self) -> bool {
+    pub(crate) fn is_final(&self) -> bool {
         !self.is_gateway_too_old && FINAL_PROBLEMS.iter().any(|(kind, _)| self.has_kind(*kind))
     }
 
     /// Whether the request had a field that the gateway does not know. Most routes list their own
     /// fields instead of naming that field, because its name could be a misplaced token.
-    pub(super) fn is_about_unknown_field(&self) -> bool {
+    pub(crate) fn is_about_unknown_field(&self) -> bool {
         let cause = self.detail.strip_prefix("invalid request body: ").unwrap_or_default();
         ["unknown field `", "expected one of `", "expected `"]
             .iter()
             .any(|it| cause.starts_with(it))
     }
 
-    pub(super) fn is_from_gateway(&self) -> bool {
+    pub(crate) fn is_from_gateway(&self) -> bool {
         !self.page.is_empty()
     }
 
     /// Whether the gateway's store rejected its login, and the gateway awaits new credentials.
-    pub(super) fn is_rejected_login(&self) -> bool {
+    pub(crate) fn is_rejected_login(&self) -> bool {
         self.reason.as_deref() == Some("login-rejected")
     }
 
     /// Whether a gateway accepted the access token.
-    pub(super) fn is_authenticated(&self) -> bool {
+    pub(crate) fn is_authenticated(&self) -> bool {
         self.is_from_gateway() && !self.has_kind(Kind::Unauthenticated)
     }
 }
 
 /// Interprets an error response to a request about `key` that was sent with `token`.
-pub(super) fn read(response: &Response<Bytes>, key: Option<&Key>, token: &str) -> Failure<Problem> {
+pub(crate) fn read(response: &Response<Bytes>, key: Option<&Key>, token: &str) -> Failure<Problem> {
     let problem = serde_json::from_slice::<Problem>(response.body()).ok();
     let Some(problem) = problem.filter(|problem| problem.page.contains("/problems#")) else {
         return proxy_failure(response);

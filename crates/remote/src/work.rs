@@ -16,10 +16,10 @@ use leasehold_operations::{Ended, Granted, IdempotentRequest, JobRequest, LockRe
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::client::{Remote, Step, Waited, Waiter};
-use super::gateways::{Call, Fault, Reply, unreadable};
-use super::lease::{Lease, RELEASE_ROUTE, RETRY_TIMEOUT, Ticket};
-use super::locks::{Need, ahead, is_nested};
+use crate::client::{Remote, Step, Waited, Waiter};
+use crate::gateways::{Call, Fault, Reply, unreadable};
+use crate::lease::{Lease, RELEASE_ROUTE, RETRY_TIMEOUT, Ticket};
+use crate::locks::{Need, ahead, is_nested};
 
 const END_ROUTE: &str = "jobs/KEY/end";
 /// The timeout for `begin`. It is long because the gateway waits for a job that is due soon, for up
@@ -43,7 +43,7 @@ struct JobResponse {
 }
 
 /// Why a job does not run now, other than that another host is running it.
-pub(crate) enum Skip {
+pub enum Skip {
     Done(Job),
     Failed(Job),
     TooSoon(Job),
@@ -52,7 +52,7 @@ pub(crate) enum Skip {
 }
 
 impl Skip {
-    pub(crate) fn new(key: &Key, begin: Begin) -> Self {
+    pub fn new(key: &Key, begin: Begin) -> Self {
         match begin {
             Begin::Ran(run) => Self::Done(Job::new(key, run)),
             Begin::Failed(run) => Self::Failed(Job::new(key, run)),
@@ -63,15 +63,15 @@ impl Skip {
     }
 }
 
-pub(crate) enum JobStart {
+pub enum JobStart {
     Turn(Box<RemoteTurn>),
     NoTurn { why: Box<Skip>, is_error: bool, times: Option<Times> },
 }
 
 /// The right to run a job now.
 #[derive(Debug)]
-pub(crate) struct RemoteTurn {
-    pub(crate) lease: Lease,
+pub struct RemoteTurn {
+    pub lease: Lease,
     /// Set if the run is recorded as failed. Shared with the client.
     has_failed: Arc<AtomicBool>,
 }
@@ -79,10 +79,10 @@ pub(crate) struct RemoteTurn {
 /// How a job's command ended. `ok` is `None` if it was interrupted or never started, in which case
 /// the next host runs the job.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct RunEnd {
-    pub(crate) ok: Option<bool>,
-    pub(crate) code: Option<i32>,
-    pub(crate) signal: Option<i32>,
+pub struct RunEnd {
+    pub ok: Option<bool>,
+    pub code: Option<i32>,
+    pub signal: Option<i32>,
 }
 
 #[derive(Deserialize)]
@@ -102,15 +102,15 @@ struct IdResponse {
 }
 
 #[derive(Debug)]
-pub(crate) struct RemoteWork {
-    pub(crate) lease: Lease,
+pub struct RemoteWork {
+    pub lease: Lease,
     /// The fields of the `begin` request, which `finish` sends again.
     request: Value,
 }
 
 impl Remote {
     /// Starts a job if it is due. Time since `requested_at` is not treated as lateness.
-    pub(crate) async fn begin_job(
+    pub async fn begin_job(
         &self,
         key: &Key,
         request: &JobRequest,
@@ -245,7 +245,7 @@ impl Remote {
     }
 
     /// Whether this client's last run failed, and the job has one of its `retries` left.
-    pub(crate) async fn may_retry(&self, key: &Key, retries: u32) -> bool {
+    pub async fn may_retry(&self, key: &Key, retries: u32) -> bool {
         if !self.has_failed_run.swap(false, Ordering::Relaxed) {
             return false;
         }
@@ -256,7 +256,7 @@ impl Remote {
     }
 
     /// Makes one attempt to start the work for an id.
-    pub(crate) async fn begin_id(
+    pub async fn begin_id(
         &self,
         key: &Key,
         request: &IdempotentRequest,
@@ -293,7 +293,7 @@ impl Remote {
 
 impl RemoteTurn {
     /// Records the end of a run and releases its lock.
-    pub(crate) async fn end(self, end: RunEnd) -> Result<Released> {
+    pub async fn end(self, end: RunEnd) -> Result<Released> {
         let Self { mut lease, has_failed } = self;
         let reached_max_hold = lease.has_reached_max_hold();
         if lease.remaining().is_zero() && !reached_max_hold {
@@ -331,7 +331,7 @@ impl RemoteTurn {
 
 impl RemoteWork {
     /// Records that the work is done, and releases its lock.
-    pub(crate) async fn finish(self, result: Option<&str>) -> Result<()> {
+    pub async fn finish(self, result: Option<&str>) -> Result<()> {
         let Self { mut lease, request: mut fields } = self;
         fields["token"] = lease.ticket.token.as_str().into();
         fields["fence"] = lease.fence().get().into();

@@ -13,9 +13,9 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::json;
 
-use super::client::Remote;
-use super::gateways::{Call, unreadable};
-use super::lease::{self, RELEASE_ROUTE, RETRY_TIMEOUT, Renewal};
+use crate::client::Remote;
+use crate::gateways::{Call, unreadable};
+use crate::lease::{self, RELEASE_ROUTE, RETRY_TIMEOUT, Renewal};
 
 /// The most keys that a gateway returns in one page.
 const PAGE_SIZE: usize = 200;
@@ -25,24 +25,24 @@ const PAGE_STEP: usize = 180;
 
 /// A hold that the store still has.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct HoldStatus {
-    pub(crate) fence: Option<Fence>,
+pub struct HoldStatus {
+    pub fence: Option<Fence>,
     /// `None` if the store does not report it.
-    pub(crate) left: Option<Duration>,
+    pub left: Option<Duration>,
 }
 
 #[derive(Debug, Default, Deserialize)]
-pub(crate) struct JobList {
-    pub(crate) jobs: Vec<json::Job>,
+pub struct JobList {
+    pub jobs: Vec<json::Job>,
     /// Why jobs may be missing.
-    pub(crate) gaps: Vec<String>,
+    pub gaps: Vec<String>,
 }
 
 /// Whether a failed job may run again, and an explanation.
 #[derive(Debug, Deserialize)]
-pub(crate) struct Retry {
-    pub(crate) is_allowed: bool,
-    pub(crate) detail: String,
+pub struct Retry {
+    pub is_allowed: bool,
+    pub detail: String,
 }
 
 #[derive(Deserialize)]
@@ -64,7 +64,7 @@ fn parties(all: Vec<json::Party>) -> Vec<Party> {
 
 impl Remote {
     /// Returns the new deadline, or `None` if the hold has ended.
-    pub(crate) async fn renew(&self, key: &Key, token: &str) -> Result<Option<Moment>> {
+    pub async fn renew(&self, key: &Key, token: &str) -> Result<Option<Moment>> {
         let call = Call::for_key("renew", "locks/KEY/renew", key).post(json!({ "token": token }));
         match self
             .shared
@@ -78,7 +78,7 @@ impl Remote {
         }
     }
 
-    pub(crate) async fn check(&self, key: &Key, token: &str) -> Result<Option<HoldStatus>> {
+    pub async fn check(&self, key: &Key, token: &str) -> Result<Option<HoldStatus>> {
         #[derive(Deserialize)]
         struct Standing {
             fence: Option<u64>,
@@ -101,12 +101,12 @@ impl Remote {
         Ok((left != Some(Duration::ZERO)).then_some(HoldStatus { fence, left }))
     }
 
-    pub(crate) async fn release(&self, key: &Key, token: &str) -> Result<Ended> {
+    pub async fn release(&self, key: &Key, token: &str) -> Result<Ended> {
         let call = Call::for_key("release", RELEASE_ROUTE, key).post(json!({ "token": token }));
         lease::release(&self.shared.gateways, &call, clock::now() + RETRY_TIMEOUT).await
     }
 
-    pub(crate) async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
+    pub async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         #[derive(Deserialize)]
         struct Page {
             found: usize,
@@ -132,7 +132,7 @@ impl Remote {
 
     /// Explains an empty list, from which the gateway has omitted all keys that the access token
     /// may not read. Fails if the token may not read any key.
-    pub(crate) async fn check_empty_list(&self, prefix: &str) -> Result<()> {
+    pub async fn check_empty_list(&self, prefix: &str) -> Result<()> {
         let is_denied = |error: &Error| error.kind() == ErrorKind::Denied;
         let Ok(key) = Key::new(&format!("{prefix}*")) else { return Ok(()) };
         if !self.inspect(&key, 1).await.is_err_and(|error| is_denied(&error)) {
@@ -149,7 +149,7 @@ impl Remote {
     }
 
     /// Returns a key's holders and waiters, and whether it is a completed idempotency key.
-    pub(crate) async fn inspect(&self, key: &Key, max_entries: usize) -> Result<(LineHead, bool)> {
+    pub async fn inspect(&self, key: &Key, max_entries: usize) -> Result<(LineHead, bool)> {
         #[derive(Deserialize)]
         struct Inspection {
             holders: Vec<json::Party>,
@@ -167,7 +167,7 @@ impl Remote {
         Ok((LineHead { line, more_holders, more_waiters }, done == Some(true)))
     }
 
-    pub(crate) async fn why(&self, key: &Key) -> Result<Why> {
+    pub async fn why(&self, key: &Key) -> Result<Why> {
         let mut why: Why = self.get(Call::for_key("inspect", "locks/KEY/why", key)).await?;
         if why.is_complete.take() == Some(false) {
             tracing::warn!("the gateway could not read all queues, so some waits may be missing");
@@ -175,15 +175,11 @@ impl Remote {
         Ok(why)
     }
 
-    pub(crate) async fn jobs(&self, prefix: &str) -> Result<JobList> {
+    pub async fn jobs(&self, prefix: &str) -> Result<JobList> {
         self.get(Call::new("list the jobs", &format!("jobs?prefix={}", encode(prefix)))).await
     }
 
-    pub(crate) async fn history(
-        &self,
-        key: &Key,
-        span: Option<(Duration, Duration)>,
-    ) -> Result<History> {
+    pub async fn history(&self, key: &Key, span: Option<(Duration, Duration)>) -> Result<History> {
         let query = span.map(|(first, last)| {
             format!("?since_unix_ms={}&until_unix_ms={}", millis(first), millis(last))
         });
@@ -192,7 +188,7 @@ impl Remote {
     }
 
     /// The incidents since a time, or those of the last 24 hours.
-    pub(crate) async fn incidents(&self, since: Option<Duration>) -> Result<Incidents> {
+    pub async fn incidents(&self, since: Option<Duration>) -> Result<Incidents> {
         let query = since.map(|since| format!("?since_unix_ms={}", millis(since)));
         let call =
             Call::new("read the incidents", &format!("incidents{}", query.unwrap_or_default()));
@@ -200,7 +196,7 @@ impl Remote {
     }
 
     /// Breaks the hold of `holder`, and returns whether it was still active.
-    pub(crate) async fn revoke(&self, key: &Key, holder: &Party, reason: &str) -> Result<bool> {
+    pub async fn revoke(&self, key: &Key, holder: &Party, reason: &str) -> Result<bool> {
         let body = json!({ "fence": holder.fence.map(Fence::get), "reason": reason });
         let mut call = Call::for_key("break", "locks/KEY/break", key).post(body);
         // Without a fencing token, a second attempt could break the next holder.
@@ -209,12 +205,7 @@ impl Remote {
     }
 
     /// Freezes the key, which blocks new acquisitions, and returns its current holders.
-    pub(crate) async fn freeze(
-        &self,
-        key: &Key,
-        reason: &str,
-        length: Duration,
-    ) -> Result<Vec<Party>> {
+    pub async fn freeze(&self, key: &Key, reason: &str, length: Duration) -> Result<Vec<Party>> {
         let body = json!({ "reason": reason, "for_ms": millis(length) });
         let call = Call::for_key("freeze", "locks/KEY/freeze", key).post(body);
         let Holders { holders, warnings } = self.get(call).await?;
@@ -224,7 +215,7 @@ impl Remote {
         Ok(parties(holders))
     }
 
-    pub(crate) async fn unfreeze(&self, key: &Key) -> Result<bool> {
+    pub async fn unfreeze(&self, key: &Key) -> Result<bool> {
         #[derive(Deserialize)]
         struct Unfrozen {
             was_frozen: bool,
@@ -233,7 +224,7 @@ impl Remote {
         Ok(self.get::<Unfrozen>(call).await?.was_frozen)
     }
 
-    pub(crate) async fn pause(&self, key: &Key, reason: &str, end: PauseEnd) -> Result<Pause> {
+    pub async fn pause(&self, key: &Key, reason: &str, end: PauseEnd) -> Result<Pause> {
         let body = match end {
             PauseEnd::After(length) => json!({ "reason": reason, "for_ms": millis(length) }),
             PauseEnd::At(time) => json!({ "reason": reason, "until_unix_ms": millis(time) }),
@@ -245,17 +236,12 @@ impl Remote {
     }
 
     /// Returns whether the job was paused.
-    pub(crate) async fn resume(&self, key: &Key) -> Result<bool> {
+    pub async fn resume(&self, key: &Key) -> Result<bool> {
         let call = Call::for_key("resume the job", "jobs/KEY/resume", key).post(json!({}));
         Ok(self.get::<PauseChange>(call).await?.pause.is_some())
     }
 
-    pub(crate) async fn retry(
-        &self,
-        key: &Key,
-        reason: &str,
-        version: Option<&str>,
-    ) -> Result<Retry> {
+    pub async fn retry(&self, key: &Key, reason: &str, version: Option<&str>) -> Result<Retry> {
         let body = json!({ "reason": reason, "version": version });
         let mut call = Call::for_key("retry the job", "jobs/KEY/retry", key).post(body);
         // A second attempt could retry the run that the first one allowed.

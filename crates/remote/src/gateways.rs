@@ -15,14 +15,14 @@ use serde_json::Value;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
-use super::address::Address;
-use super::connection::Connection;
-use super::problem::{self, Problem};
-use super::version;
+use crate::address::Address;
+use crate::connection::Connection;
+use crate::problem::{self, Problem};
+use crate::version;
 
 /// How long a healthy gateway may take beyond a request's wait. Its own store timeout is 10
 /// seconds.
-pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
+pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The interval between health probes. A gateway is only probed while a response is overdue.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// The probe's path and timeout while another gateway is left to try.
@@ -34,25 +34,25 @@ const LAST_PROBE: (&str, Duration) = ("healthz", Duration::from_secs(6));
 const MAX_CONCURRENT_REQUESTS: usize = 64;
 
 /// A request, which may be sent several times.
-pub(super) struct Call {
+pub(crate) struct Call {
     /// Completes "could not …" in an error message.
     attempt: &'static str,
     key: Option<Key>,
     path: String,
-    pub(super) body: Option<Value>,
+    pub(crate) body: Option<Value>,
     /// How long the gateway should wait for a lock or a permit.
-    pub(super) wait: Duration,
+    pub(crate) wait: Duration,
     /// How long the response may take beyond `wait`, as long as the gateway passes its health
     /// probes.
-    pub(super) timeout: Duration,
+    pub(crate) timeout: Duration,
     /// Whether it is safe to send the request again after it may have taken effect.
-    pub(super) is_repeatable: bool,
+    pub(crate) is_repeatable: bool,
     is_in_doubt: AtomicBool,
 }
 
 impl Call {
     /// A GET of `/v1/PATH`.
-    pub(super) fn new(attempt: &'static str, path: &str) -> Self {
+    pub(crate) fn new(attempt: &'static str, path: &str) -> Self {
         Self {
             attempt,
             key: None,
@@ -66,23 +66,23 @@ impl Call {
     }
 
     /// A GET of a route in which `KEY` stands for the key.
-    pub(super) fn for_key(attempt: &'static str, route: &str, key: &Key) -> Self {
+    pub(crate) fn for_key(attempt: &'static str, route: &str, key: &Key) -> Self {
         let path = route.replace("KEY", &url::encode(key.as_str()));
         Self { key: Some(key.clone()), ..Self::new(attempt, &path) }
     }
 
     /// Makes it a POST. Null fields are omitted, so that similar routes can share a body.
-    pub(super) fn post(self, mut body: Value) -> Self {
+    pub(crate) fn post(self, mut body: Value) -> Self {
         version::require(&mut body);
         Self { body: Some(without_nulls(body)), ..self }
     }
 
     /// Whether the request may have taken effect without a response that says so.
-    pub(super) fn is_in_doubt(&self) -> bool {
+    pub(crate) fn is_in_doubt(&self) -> bool {
         self.is_in_doubt.load(Relaxed)
     }
 
-    pub(super) fn error(&self, failure: Failure<impl Sized>, gateway: &str) -> Error {
+    pub(crate) fn error(&self, failure: Failure<impl Sized>, gateway: &str) -> Error {
         let effect = if self.is_in_doubt() { Effect::Unknown } else { Effect::None };
         let error = Failure { effect, ..failure }.into_error(self.attempt).at(gateway);
         self.key.iter().fold(error, Error::about)
@@ -121,19 +121,19 @@ fn without_nulls(value: Value) -> Value {
     fields.map(|(name, value)| (name, without_nulls(value))).collect()
 }
 
-pub(super) struct Reply<T> {
-    pub(super) body: T,
+pub(crate) struct Reply<T> {
+    pub(crate) body: T,
     /// A moment before the gateway received the request. Leases are measured from it.
-    pub(super) sent: Moment,
+    pub(crate) sent: Moment,
 }
 
-pub(super) struct Fault {
-    pub(super) error: Error,
-    pub(super) problem: Box<Problem>,
+pub(crate) struct Fault {
+    pub(crate) error: Error,
+    pub(crate) problem: Box<Problem>,
 }
 
 impl Fault {
-    pub(super) fn is_outage(&self) -> bool {
+    pub(crate) fn is_outage(&self) -> bool {
         self.error.is_transient() && !self.problem.is_rejected_login()
     }
 }
@@ -145,10 +145,10 @@ impl From<Fault> for Error {
 }
 
 #[derive(Debug)]
-pub(super) struct Gateways {
+pub(crate) struct Gateways {
     all: Vec<(Address, Semaphore)>,
     /// The addresses, without their options.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// The index of the gateway to try first.
     preferred: AtomicUsize,
     /// Whether a gateway has responded, which shows that the address is right.
@@ -156,28 +156,28 @@ pub(super) struct Gateways {
 }
 
 impl Gateways {
-    pub(super) fn new(addresses: Vec<Address>) -> Self {
+    pub(crate) fn new(addresses: Vec<Address>) -> Self {
         let name = addresses.iter().map(|it| it.base.as_str()).collect::<Vec<_>>().join(",");
         let all =
             addresses.into_iter().map(|it| (it, Semaphore::new(MAX_CONCURRENT_REQUESTS))).collect();
         Self { all, name, preferred: AtomicUsize::new(0), has_responded: AtomicBool::new(false) }
     }
 
-    pub(super) fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.all.len()
     }
 
-    pub(super) fn preferred(&self) -> usize {
+    pub(crate) fn preferred(&self) -> usize {
         self.preferred.load(Relaxed)
     }
 
     /// Tries each gateway at most once.
-    pub(super) async fn send<T: DeserializeOwned>(&self, call: &Call) -> Result<Reply<T>, Fault> {
+    pub(crate) async fn send<T: DeserializeOwned>(&self, call: &Call) -> Result<Reply<T>, Fault> {
         self.send_from(self.preferred(), call).await
     }
 
     /// Like [`Self::send`], but starts at the gateway with the index `first`.
-    pub(super) async fn send_from<T: DeserializeOwned>(
+    pub(crate) async fn send_from<T: DeserializeOwned>(
         &self,
         first: usize,
         call: &Call,
@@ -220,7 +220,7 @@ impl Gateways {
     ///
     /// Once a gateway has responded, errors that do not come from a gateway (a proxy's, for
     /// example) are retried too, because work that is not reported would run again.
-    pub(super) async fn send_with_retries<T: DeserializeOwned>(
+    pub(crate) async fn send_with_retries<T: DeserializeOwned>(
         &self,
         call: &Call,
         until: Moment,
@@ -300,7 +300,7 @@ impl Gateways {
     }
 }
 
-pub(super) fn unreadable() -> Failure {
+pub(crate) fn unreadable() -> Failure {
     let detail = "the response is not from a compatible gateway. Check the address and its path";
     Failure::new(ErrorKind::Unavailable, detail).outcome_unknown()
 }

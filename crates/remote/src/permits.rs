@@ -9,8 +9,8 @@ use leasehold_store::failure::Failure;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::client::{Remote, Step, Waited, Waiter};
-use super::gateways::{Call, Fault};
+use crate::client::{Remote, Step, Waited, Waiter};
+use crate::gateways::{Call, Fault};
 
 const ATTEMPT: &str = "get a permit for";
 /// The maximum wait of one request: normally, and with `--when-unavailable open`.
@@ -20,15 +20,15 @@ const MAX_LONG_POLLS: (Duration, Duration) = (Duration::from_secs(20), Duration:
 const GATEWAY_TIMEOUT: Duration = Duration::from_secs(4);
 
 #[derive(Debug, Clone, Copy, Deserialize)]
-pub(crate) struct Permits {
-    pub(crate) allowed: bool,
-    pub(crate) limit: u32,
-    pub(crate) remaining: u32,
-    pub(crate) retry_after_ms: u64,
-    pub(crate) reset_after_ms: u64,
+pub struct Permits {
+    pub allowed: bool,
+    pub limit: u32,
+    pub remaining: u32,
+    pub retry_after_ms: u64,
+    pub reset_after_ms: u64,
     /// Whether this process decided locally, because the store was unavailable.
     #[serde(skip)]
-    pub(crate) alone: bool,
+    pub alone: bool,
 }
 
 impl From<Decision> for Permits {
@@ -41,7 +41,7 @@ impl From<Decision> for Permits {
 
 impl Remote {
     /// Takes permits, or waits for them. `away` says what happens if no gateway responds.
-    pub(crate) async fn take(
+    pub async fn take(
         &self,
         key: &Key,
         request: &RateRequest,

@@ -1,5 +1,6 @@
 //! The gateway addresses in a store URL, each with its TLS files, its proxy and its access token.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use hyper::Uri;
@@ -13,24 +14,22 @@ use leasehold_store::url::{Member, StoreUrl, Tls, encode_path, invalid};
 use parking_lot::Mutex;
 use rustls::ClientConfig;
 
-use crate::web;
-
-pub(super) const TOKEN_VARIABLE: &str = "LEASEHOLD_ACCESS_TOKEN";
+pub(crate) const TOKEN_VARIABLE: &str = "LEASEHOLD_ACCESS_TOKEN";
 const OPTIONS: [&str; 4] = ["ca", "cert", "key", "credentials_file"];
 
 #[derive(Debug)]
-pub(super) struct Address {
+pub(crate) struct Address {
     /// The URL without its options, such as `https://example.com/locks`.
-    pub(super) base: String,
-    pub(super) server: Member,
+    pub(crate) base: String,
+    pub(crate) server: Member,
     /// The value of the `Host` header.
-    pub(super) authority: String,
+    pub(crate) authority: String,
     /// The path before `/v1`, without a trailing slash.
-    pub(super) prefix: String,
-    pub(super) tls: Option<Tls>,
-    pub(super) proxy: Option<Intercept>,
+    pub(crate) prefix: String,
+    pub(crate) tls: Option<Tls>,
+    pub(crate) proxy: Option<Intercept>,
     /// Supplies the access token, as its password.
-    pub(super) login: Authenticator,
+    pub(crate) login: Authenticator,
     last_tls_config: Mutex<Option<Arc<ClientConfig>>>,
 }
 
@@ -38,7 +37,7 @@ impl Address {
     /// Reads the TLS `files` for each connection, so they can be replaced while a command runs. If
     /// they have become unreadable, for example because the command deleted them, their last
     /// contents apply.
-    pub(super) fn tls_config(&self, files: &Tls) -> Result<Arc<ClientConfig>, Failure> {
+    pub(crate) fn tls_config(&self, files: &Tls) -> Result<Arc<ClientConfig>, Failure> {
         let provider = tls::provider();
         let config = tls::verifier(files.ca.as_deref(), "ca", &provider)
             .and_then(|verifier| tls::client(provider, verifier, files.identity.as_ref()));
@@ -52,7 +51,7 @@ impl Address {
 
 /// Parses `https://A,B/PREFIX?OPTIONS`, or a comma-separated list of such URLs. A URL without
 /// options uses those of the last one.
-pub(super) fn parse(text: &str, provider: Option<&CredentialsProvider>) -> Result<Vec<Address>> {
+pub(crate) fn parse(text: &str, provider: Option<&CredentialsProvider>) -> Result<Vec<Address>> {
     let mut urls: Vec<String> = Vec::new();
     for part in text.split(',').map(str::trim) {
         match urls.last_mut().filter(|_| !part.contains("://")) {
@@ -115,9 +114,20 @@ fn parse_one(url: &str, provider: Option<&CredentialsProvider>) -> Result<Vec<Ad
     url.members(default_port)?.into_iter().map(address).collect()
 }
 
+/// Whether `url` is unencrypted and on this machine. Such a request must bypass any proxy, which
+/// would see its secrets and could not reach this machine's loopback interface anyway.
+#[must_use]
+pub fn is_plain_loopback(url: &Uri) -> bool {
+    let host = url.host().unwrap_or_default().trim_matches(['[', ']', '.']).to_ascii_lowercase();
+    let address = host.parse::<IpAddr>().map(|address| address.to_canonical());
+    let is_local = address.is_ok_and(|it| it.is_loopback() || it.is_unspecified())
+        || host.rsplit('.').next() == Some("localhost");
+    is_local && url.scheme_str() == Some("http")
+}
+
 /// The proxy that `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY` select.
 fn proxy_for(gateway: &Uri, host_and_port: &str) -> Result<Option<Intercept>> {
-    if web::is_plain_loopback(gateway) {
+    if is_plain_loopback(gateway) {
         return Ok(None);
     }
     // Check `NO_PROXY` here too, because `Matcher` does not support ports, and does not apply `*`

@@ -15,9 +15,9 @@ use serde::Deserialize;
 use serde_json::json;
 use tracing::Instrument as _;
 
-use super::client::{Remote, Step, Waited, Waiter};
-use super::gateways::{Call, Fault, Reply, unreadable};
-use super::lease::{Lease, RELEASE_ROUTE, Shared, Ticket};
+use crate::client::{Remote, Step, Waited, Waiter};
+use crate::gateways::{Call, Fault, Reply, unreadable};
+use crate::lease::{Lease, RELEASE_ROUTE, Shared, Ticket};
 
 /// The minimum and maximum wait of one request. A gateway needs about two seconds to find a
 /// deadlock. After a longer wait at a frozen gateway, the place could expire before the failover.
@@ -30,7 +30,7 @@ const MAX_WITHIN: usize = 127;
 
 /// What a caller needs of its keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Need {
+pub enum Need {
     All,
     Any,
     /// Leadership in the election with this key.
@@ -54,21 +54,21 @@ struct Place {
 /// The outcome of a request, and the places that it returned.
 type Progress = (Result<Step<Lease>>, Vec<Ticket>);
 
-pub(super) fn ahead(rank: Option<u32>, holder: Option<Party>) -> Ahead {
+pub(crate) fn ahead(rank: Option<u32>, holder: Option<Party>) -> Ahead {
     let holder = holder.map(Party::read);
     let is_foreign = holder.as_ref().is_some_and(|holder| holder.claim.is_none());
     Ahead::new(rank, holder, is_foreign)
 }
 
 /// Whether this process runs inside the command of another `leasehold`, which holds a lock.
-pub(super) fn is_nested() -> bool {
+pub(crate) fn is_nested() -> bool {
     process_environment(ClientBuilder::OUTER_HOLDER).is_some()
 }
 
 impl Remote {
     /// Acquires the locks, and returns them in the same order. Only a caller that does not wait
     /// gets a rejection. A wait that times out is an error.
-    pub(crate) async fn lock(
+    pub async fn lock(
         &self,
         wanted: &[(Key, LockRequest)],
         need: Need,
@@ -161,7 +161,7 @@ impl Remote {
     }
 
     /// Acquires one of `keys`. There are several only for a pool.
-    pub(super) async fn lock_one(
+    pub(crate) async fn lock_one(
         &self,
         keys: &[Key],
         request: &LockRequest,

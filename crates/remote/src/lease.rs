@@ -18,12 +18,12 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 
-use super::gateways::{Call, Gateways, RESPONSE_TIMEOUT, Reply};
+use crate::gateways::{Call, Gateways, RESPONSE_TIMEOUT, Reply};
 
-pub(super) const RELEASE_ROUTE: &str = "locks/KEY/release";
+pub(crate) const RELEASE_ROUTE: &str = "locks/KEY/release";
 
 /// How long a release is retried, which is long enough to outlast the restart of a gateway.
-pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(4);
+pub(crate) const RETRY_TIMEOUT: Duration = Duration::from_secs(4);
 /// The longest time before a renewal without a response is also sent to the next gateway.
 const MAX_HEDGE_DELAY: Duration = Duration::from_secs(2);
 const NEVER: Moment = Moment::from_nanos(u64::MAX);
@@ -39,24 +39,24 @@ const BROKEN: (&str, &str) = (
 
 /// The state that a client shares with its background tasks.
 #[derive(Debug)]
-pub(super) struct Shared {
-    pub(super) gateways: Gateways,
-    pub(super) timing: Timing,
+pub(crate) struct Shared {
+    pub(crate) gateways: Gateways,
+    pub(crate) timing: Timing,
     /// The requests that should finish before the process exits.
-    pub(super) cleanup: TaskTracker,
+    pub(crate) cleanup: TaskTracker,
 }
 
 /// The token of a hold or of a place in a queue, which is released in the background on drop.
-pub(super) struct Ticket {
+pub(crate) struct Ticket {
     shared: Arc<Shared>,
-    pub(super) key: Key,
-    pub(super) token: String,
+    pub(crate) key: Key,
+    pub(crate) token: String,
     release: Option<Call>,
 }
 
 impl Ticket {
     /// `route` is where the token is released. The route for a job also needs the `fence`.
-    pub(super) fn new(
+    pub(crate) fn new(
         shared: &Arc<Shared>,
         key: Key,
         token: String,
@@ -67,19 +67,19 @@ impl Ticket {
         Self { shared: Arc::clone(shared), key, token, release }
     }
 
-    pub(super) fn gateways(&self) -> &Gateways {
+    pub(crate) fn gateways(&self) -> &Gateways {
         &self.shared.gateways
     }
 
     /// Makes the drop release a job's lock without recording an outcome, which marks the run as
     /// crashed.
-    pub(super) fn abandon_run(&mut self) {
+    pub(crate) fn abandon_run(&mut self) {
         let body = json!({ "token": self.token });
         self.release = Some(Call::for_key("release", RELEASE_ROUTE, &self.key).post(body));
     }
 
     /// Leaves the hold or place in the store when the ticket is dropped.
-    pub(super) fn keep(&mut self) {
+    pub(crate) fn keep(&mut self) {
         self.release = None;
     }
 }
@@ -97,12 +97,12 @@ impl Drop for Ticket {
 }
 
 #[derive(Deserialize)]
-pub(super) struct Renewal {
+pub(crate) struct Renewal {
     left_ms: u64,
 }
 
 impl Reply<Renewal> {
-    pub(super) fn deadline(&self) -> Moment {
+    pub(crate) fn deadline(&self) -> Moment {
         self.sent + Duration::from_millis(self.body.left_ms)
     }
 }
@@ -119,8 +119,8 @@ struct State {
 
 /// A hold that is renewed until it is lost, released or dropped. It is lost one grace period before
 /// its deadline, and no later response revives it.
-pub(crate) struct Lease {
-    pub(super) ticket: Ticket,
+pub struct Lease {
+    pub(crate) ticket: Ticket,
     fence: Fence,
     state: watch::Sender<State>,
     _renewals: AbortOnDropHandle<()>,
@@ -154,7 +154,7 @@ async fn first_deadline(shared: &Shared, grant: &Granted, sent: Moment, renew: &
 
 impl Lease {
     /// Starts renewing a grant whose request was sent at `sent`.
-    pub(super) async fn start(ticket: Ticket, grant: &Granted, sent: Moment) -> Self {
+    pub(crate) async fn start(ticket: Ticket, grant: &Granted, sent: Moment) -> Self {
         let key = ticket.key.clone();
         let call = Call::for_key("renew", "locks/KEY/renew", &key);
         let call = call.post(json!({ "token": ticket.token }));
@@ -173,52 +173,52 @@ impl Lease {
         Self { ticket, fence: Fence::new(grant.fence), state, _renewals: renewals, _held: held }
     }
 
-    pub(crate) const fn key(&self) -> &Key {
+    pub const fn key(&self) -> &Key {
         &self.ticket.key
     }
 
-    pub(crate) const fn fence(&self) -> Fence {
+    pub const fn fence(&self) -> Fence {
         self.fence
     }
 
-    pub(crate) fn start_max_hold_timer(&self, max_hold: Duration) {
+    pub fn start_max_hold_timer(&self, max_hold: Duration) {
         self.state.send_modify(|state| state.cap = clock::now() + max_hold);
     }
 
     /// The holder may act until this moment.
-    pub(crate) fn deadline(&self) -> Moment {
+    pub fn deadline(&self) -> Moment {
         let state = self.state.borrow();
         state.expires.min(state.cap)
     }
 
     /// The time until the loss, which is zero for a lost hold.
-    pub(crate) fn remaining(&self) -> Duration {
+    pub fn remaining(&self) -> Duration {
         let left = (self.deadline() - self.ticket.shared.timing.grace()).since(clock::now());
         if self.state.borrow().is_lost { Duration::ZERO } else { left }
     }
 
-    pub(crate) async fn lost(&self) {
+    pub async fn lost(&self) {
         // This cannot fail, because `self` has a sender.
         let _ = self.state.subscribe().wait_for(|state| state.is_lost).await;
     }
 
     /// The timeout for reporting the work's outcome, which leaves time for a second attempt.
-    pub(super) fn report_timeout(&self) -> Duration {
+    pub(crate) fn report_timeout(&self) -> Duration {
         (self.remaining() / 2).clamp(RETRY_TIMEOUT, RESPONSE_TIMEOUT)
     }
 
-    pub(super) fn has_reached_max_hold(&self) -> bool {
+    pub(crate) fn has_reached_max_hold(&self) -> bool {
         let State { expires, cap, .. } = *self.state.borrow();
         cap <= expires && cap - self.ticket.shared.timing.grace() <= clock::now()
     }
 
     /// Stops the renewals and returns the token, with which another process can keep the hold.
-    pub(crate) fn detach(mut self) -> String {
+    pub fn detach(mut self) -> String {
         self.ticket.keep();
         self.ticket.token.clone()
     }
 
-    pub(crate) async fn release(mut self) -> Result<Released> {
+    pub async fn release(mut self) -> Result<Released> {
         let until = clock::now() + RETRY_TIMEOUT.min(self.remaining());
         let Some(call) = self.ticket.release.take() else { return Ok(Released::Lost) };
         let held = release(self.ticket.gateways(), &call, until).await?.held;
@@ -228,7 +228,7 @@ impl Lease {
 
 /// Sends a release, with retries. If a response was lost, `held: false` may only mean that the
 /// first attempt succeeded, so it is reported as an error instead of a lost lock.
-pub(super) async fn release(gateways: &Gateways, call: &Call, until: Moment) -> Result<Ended> {
+pub(crate) async fn release(gateways: &Gateways, call: &Call, until: Moment) -> Result<Ended> {
     let ended: Ended = gateways.send_with_retries(call, until).await?.body;
     if !ended.held && call.is_in_doubt() {
         let detail = "a response was lost, and the lock was no longer held at the next attempt";

@@ -12,23 +12,23 @@ use leasehold_operations::version::{VERSION, VERSION_HEADER, is_at_least};
 use leasehold_store::failure::Failure;
 use serde_json::Value;
 
-use super::address::Address;
-use super::connection::Connection;
-use super::problem::Problem;
+use crate::address::Address;
+use crate::connection::Connection;
+use crate::problem::Problem;
 
 const MIN_VERSION: &str = "0.3.0";
 /// Short enough that the rejection is reported before the request times out as an outage.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Adds `min_version` to a request body, unless it refers to an existing hold or place.
-pub(super) fn require(body: &mut Value) {
+pub(crate) fn require(body: &mut Value) {
     if body["token"].is_null() && body["place"].is_null() && body["places"][0].is_null() {
         body["min_version"] = MIN_VERSION.into();
     }
 }
 
 /// Replaces the `failure` for an error response if the cause is that the gateway is too old.
-pub(super) async fn explain(
+pub(crate) async fn explain(
     mut failure: Failure<Problem>,
     response: &Response<Bytes>,
     address: &Address,

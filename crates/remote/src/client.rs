@@ -23,9 +23,9 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::address;
-use super::gateways::{Call, Fault, Gateways, Reply};
-use super::lease::{Lease, RETRY_TIMEOUT, Shared};
+use crate::address;
+use crate::gateways::{Call, Fault, Gateways, Reply};
+use crate::lease::{Lease, RETRY_TIMEOUT, Shared};
 
 /// How long an exiting process waits for the response to an abandoned claim.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -36,30 +36,30 @@ const MIN_REQUEST_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A caller's time limit, and the callback that receives its progress.
 #[derive(Clone, Copy)]
-pub(crate) struct Waiter<'a> {
+pub struct Waiter<'a> {
     /// Zero for a single attempt, and `Duration::MAX` for no limit.
-    pub(super) wait: Duration,
+    pub(crate) wait: Duration,
     until: Moment,
     observe: &'a dyn Fn(&Key, &Wait<'_>),
 }
 
 impl<'a> Waiter<'a> {
-    pub(crate) fn new(wait: Duration, observe: &'a dyn Fn(&Key, &Wait<'_>)) -> Self {
+    pub fn new(wait: Duration, observe: &'a dyn Fn(&Key, &Wait<'_>)) -> Self {
         Self { wait, until: clock::now() + wait, observe }
     }
 
-    pub(super) fn left(&self) -> Duration {
+    pub(crate) fn left(&self) -> Duration {
         self.until.since(clock::now())
     }
 }
 
-pub(crate) enum Waited<T> {
+pub enum Waited<T> {
     Done(T),
     Rejected(Key, Ahead),
 }
 
 /// The result of one request during a wait.
-pub(super) enum Step<T> {
+pub(crate) enum Step<T> {
     Done(T),
     /// The gateway keeps the caller's place, so the next request needs no backoff.
     Queued(Ahead),
@@ -70,14 +70,14 @@ pub(super) enum Step<T> {
 }
 
 #[derive(Debug)]
-pub(crate) struct Remote {
-    pub(super) shared: Arc<Shared>,
+pub struct Remote {
+    pub(crate) shared: Arc<Shared>,
     owner: String,
     /// When the response to a claim was last lost. That claim may hold its key for a TTL.
     lost_claim: Arc<Mutex<Option<Moment>>>,
     is_failing: AtomicBool,
     /// Whether the last job run of this client was recorded as failed.
-    pub(super) has_failed_run: Arc<AtomicBool>,
+    pub(crate) has_failed_run: Arc<AtomicBool>,
     closing: CancellationToken,
 }
 
@@ -89,7 +89,7 @@ impl fmt::Display for Remote {
 
 impl Remote {
     /// A client with the same owner and timing as `template`.
-    pub(crate) fn new(
+    pub fn new(
         url: &str,
         provider: Option<&CredentialsProvider>,
         template: Result<Client>,
@@ -107,13 +107,13 @@ impl Remote {
         })
     }
 
-    pub(crate) fn owner(&self) -> &str {
+    pub fn owner(&self) -> &str {
         &self.owner
     }
 
     /// Waits briefly for the release of all dropped holds and places in queues. Those that are not
     /// released in time expire after their TTL.
-    pub(crate) async fn close(&self) {
+    pub async fn close(&self) {
         let cleanup = &self.shared.cleanup;
         self.closing.cancel();
         cleanup.close();
@@ -126,16 +126,16 @@ impl Remote {
         let _ = timeout(RETRY_TIMEOUT, done).await;
     }
 
-    pub(super) async fn get<T: DeserializeOwned>(&self, call: Call) -> Result<T> {
+    pub(crate) async fn get<T: DeserializeOwned>(&self, call: Call) -> Result<T> {
         Ok(self.shared.gateways.send(&call).await?.body)
     }
 
-    pub(super) fn error(&self, kind: ErrorKind, attempt: &'static str, detail: &str) -> Error {
+    pub(crate) fn error(&self, kind: ErrorKind, attempt: &'static str, detail: &str) -> Error {
         Error::new(kind, attempt, detail).at(self)
     }
 
     /// The fields of a request, with this client's owner and TTL.
-    pub(super) fn fields(&self, request: &impl Serialize) -> Value {
+    pub(crate) fn fields(&self, request: &impl Serialize) -> Value {
         let mut fields = json!(request);
         fields["owner"] = self.owner.as_str().into();
         fields["ttl_ms"] = millis(self.shared.timing.ttl()).into();
@@ -144,7 +144,7 @@ impl Remote {
 
     /// Sends a new claim from a task that outlives a cancelled caller. `adopt` wraps the response's
     /// tokens in tickets, which release them on drop, so an abandoned grant is released.
-    pub(super) async fn claim<T: DeserializeOwned + Send, F>(
+    pub(crate) async fn claim<T: DeserializeOwned + Send, F>(
         &self,
         call: Call,
         adopt: impl FnOnce(Arc<Shared>, Result<Reply<T>, Fault>) -> F + Send + 'static,
@@ -171,7 +171,7 @@ impl Remote {
     /// Detects whether a proxy repeated the claim that was sent at `sent`. The first copy then
     /// holds the key under this client's name. Containers can share that name, so only a hold that
     /// began during the request counts.
-    pub(super) fn note_holder(&self, holder: Option<&Party>, sent: Moment) {
+    pub(crate) fn note_holder(&self, holder: Option<&Party>, sent: Moment) {
         let is_new = |age| Timing::trusted(age) <= clock::now().since(sent);
         if holder.is_some_and(|it| it.owner.as_str() == self.owner && it.age.is_some_and(is_new)) {
             *self.lost_claim.lock() = Some(clock::now());
@@ -179,7 +179,7 @@ impl Remote {
     }
 
     /// Whether the caller may be blocked by its own earlier claim, whose response was lost.
-    pub(super) fn may_be_own(&self, holder: Option<&Party>) -> bool {
+    pub(crate) fn may_be_own(&self, holder: Option<&Party>) -> bool {
         let Some(lost) = *self.lost_claim.lock() else { return false };
         let (since, ttl) = (clock::now().since(lost), self.shared.timing.ttl());
         match holder {
@@ -192,12 +192,12 @@ impl Remote {
         }
     }
 
-    pub(super) fn has_lost_claim(&self) -> bool {
+    pub(crate) fn has_lost_claim(&self) -> bool {
         self.lost_claim.lock().is_some()
     }
 
     /// Whether `error` may be caused by a lost claim that reached a gateway after its retry.
-    pub(super) fn may_have_superseded_itself(&self, error: &Error) -> bool {
+    pub(crate) fn may_have_superseded_itself(&self, error: &Error) -> bool {
         error.kind() == ErrorKind::Superseded
             && self.has_lost_claim()
             && format!("{error} ").contains(&format!("request from {} ", self.owner))
@@ -205,14 +205,14 @@ impl Remote {
 
     /// The error for a key that [may be held](Self::may_be_own) by a lost claim. "Busy" would mean
     /// that another client is doing the work.
-    pub(super) fn behind_lost_claim(&self, attempt: &'static str, key: &Key) -> Error {
+    pub(crate) fn behind_lost_claim(&self, attempt: &'static str, key: &Key) -> Error {
         let detail = "a response was lost, so this request may keep the key locked for up to one \
                       TTL. Retry, or use a longer --wait";
         self.error(ErrorKind::Unavailable, attempt, detail).about(key)
     }
 
     /// Returns the lease, or releases it and fails if it arrived too late to be used.
-    pub(super) fn check_in_time(&self, lease: Lease) -> Result<Lease> {
+    pub(crate) fn check_in_time(&self, lease: Lease) -> Result<Lease> {
         if lease.remaining().is_zero() {
             let detail = "the response arrived after the lease deadline. Use a longer TTL";
             return Err(self.error(ErrorKind::Unavailable, "lock", detail).about(lease.key()));
@@ -221,7 +221,7 @@ impl Remote {
     }
 
     /// Logs when requests start to fail during a wait, and when they succeed again.
-    pub(super) fn log_outage(&self, error: Option<&Error>) {
+    pub(crate) fn log_outage(&self, error: Option<&Error>) {
         match (error, self.is_failing.swap(error.is_some(), Ordering::Relaxed)) {
             (Some(error), false) => tracing::warn!(?error, "store request failed, retrying"),
             (None, true) => tracing::warn!("the store is responding again"),
@@ -230,7 +230,7 @@ impl Remote {
     }
 
     /// Repeats `step`, passing it the remaining time, until it is done or the wait is over.
-    pub(super) async fn retry_until_done<T>(
+    pub(crate) async fn retry_until_done<T>(
         &self,
         key: &Key,
         waiter: &Waiter<'_>,
@@ -281,7 +281,7 @@ impl Remote {
 
     /// The error for a wait that timed out. `ahead` is what blocked the caller, and `missed` says
     /// what did not happen.
-    pub(super) fn timeout_error(
+    pub(crate) fn timeout_error(
         &self,
         waiter: &Waiter<'_>,
         ahead: &Ahead,
