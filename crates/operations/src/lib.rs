@@ -29,6 +29,7 @@ mod recipes;
 #[cfg(test)]
 mod schema;
 mod store_choice;
+mod token_file;
 mod typos;
 pub mod version;
 #[cfg(feature = "cron")]
@@ -52,3 +53,4 @@ pub use recipes::{
 pub use store_choice::{
     REDACTED_VARIABLE, STORE_VARIABLE, check_default, check_shared, check_state_file, second_store,
 };
+pub use token_file::default_token_file;
