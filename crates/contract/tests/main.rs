@@ -15,6 +15,7 @@ mod operators;
 mod queue;
 mod releases;
 mod reservations;
+mod schedulers;
 mod sessions;
 mod simulation;
 mod torture;

@@ -65,7 +65,7 @@ pub(crate) async fn status(client: &Client) -> JobStatus {
     client.job_statuses("k").await.unwrap().remove(0)
 }
 
-async fn health_after(client: &Client, time: Duration) -> JobHealth {
+pub(crate) async fn health_after(client: &Client, time: Duration) -> JobHealth {
     pass(time).await;
     status(client).await.health()
 }

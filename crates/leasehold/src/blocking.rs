@@ -250,6 +250,14 @@ impl Client {
         self.runtime.wait(self.client.job_list(prefix))
     }
 
+    /// Returns one job's status. See [`crate::Client::job_status`].
+    pub fn job_status(
+        &self,
+        key: impl TryInto<Key, Error: fmt::Display>,
+    ) -> Result<Option<crate::JobStatus>> {
+        self.runtime.wait(self.client.job_status(key))
+    }
+
     /// Pauses a job. See [`crate::Client::pause_job`].
     pub fn pause_job(
         &self,

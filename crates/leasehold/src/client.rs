@@ -384,6 +384,11 @@ impl Client {
     ///
     /// Fails if the store is unreachable.
     pub async fn is_done(&self, key: &Key) -> Result<bool> {
+        Ok(self.primitive_of(key).await?.is_some_and(|it| it == "idempotency"))
+    }
+
+    /// Returns the kind of primitive whose record `key` has, if this client can read it.
+    async fn primitive_of(&self, key: &Key) -> Result<Option<String>> {
         let written = match crate::records::reading(self.handle_of(key), key).await {
             Ok(reading) => reading.written,
             Err(error) if error.is_transient() && error.quarantine().is_none() => {
@@ -392,8 +397,7 @@ impl Client {
             // The store may not support records, or the user may lack permission.
             Err(_) => None,
         };
-        let primitive = written.and_then(|it| crate::records::primitive(&it.value));
-        Ok(primitive.is_some_and(|it| it == "idempotency"))
+        Ok(written.and_then(|it| crate::records::primitive(&it.value)))
     }
 
     /// Returns the highest [sequence number](Lock::newest_wins) that has held `key`, or `None` if

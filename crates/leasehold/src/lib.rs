@@ -38,7 +38,7 @@ pub use grant::Grant;
 pub use guard::{Guard, Released};
 pub use job::{
     Begin, Job, JobHealth, JobStatus, JobVerdict, NoTurn, PastRun, Pause, PauseEnd, Retry, Run,
-    RunState, Schedule, Times, Turn,
+    RunState, Schedule, ScheduledTime, Times, Turn,
 };
 pub use key_list::{Gap, Listing};
 pub use leasehold_core::advice::{Choice, Durations, Experience, Risk};
@@ -84,6 +84,7 @@ pub mod internal {
     pub use leasehold_core::job::WorkEnd;
     pub use leasehold_store::input;
 
+    pub use crate::job::TurnInfo;
     pub use crate::operator::incidents::{RECORDING_STARTED, UNRECORDED};
     pub use crate::recorder::redact::redacted;
     pub use crate::session::inspect_after;

@@ -8,7 +8,7 @@ use leasehold_store::error::{Error, Result};
 
 use super::runtime::{FlushOnDrop, Runtime};
 use crate::guard::Released;
-use crate::job::{NoTurn, Run};
+use crate::job::{NoTurn, Run, ScheduledTime};
 use crate::lock::outer_holds::{self, Polled};
 
 /// The blocking version of [`crate::Job`].
@@ -120,6 +120,18 @@ impl Turn {
     #[must_use]
     pub const fn fence(&self) -> Fence {
         self.turn.fence()
+    }
+
+    /// Returns the start of the run's period. See [`crate::Turn::scheduled_at`].
+    #[must_use]
+    pub const fn scheduled_at(&self) -> Option<ScheduledTime> {
+        self.turn.scheduled_at()
+    }
+
+    /// Returns the attempt number. See [`crate::Turn::attempt`].
+    #[must_use]
+    pub const fn attempt(&self) -> u32 {
+        self.turn.attempt()
     }
 
     /// Counts earlier failures. See [`crate::Turn::failures`].

@@ -65,6 +65,25 @@ impl Client {
         self.of_all_shards(|job: &JobStatus| &job.key, |handle| job::list(handle, prefix)).await
     }
 
+    /// Returns one job's status, or `None` if this client finds no job record under `key`.
+    ///
+    /// Cancel safe.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`] for an invalid key, or [`ErrorKind::Corrupt`] if the job's record or
+    /// pause is unreadable. Also fails if a store request fails.
+    pub async fn job_status(
+        &self,
+        key: impl TryInto<Key, Error: fmt::Display>,
+    ) -> Result<Option<JobStatus>> {
+        let key = self.key(key)?;
+        if self.primitive_of(&key).await?.is_none_or(|it| it != "job") {
+            return Ok(None);
+        }
+        Box::pin(job::status_of(self.handle_of(&key), &key)).await
+    }
+
     /// Waits up to ten seconds for this client's jobs to appear in the [job
     /// list](Client::job_list). If you exit right after a job, call this before [`Client::close`],
     /// because updating a busy list may take longer than the job.
@@ -163,6 +182,7 @@ impl Client {
     /// This applies to `version`, or by default to the last run's period or version. Nothing
     /// changes if the job is running, if that period or version has succeeded, or if the period is
     /// over. If another version succeeds first, the retried one is treated as failed again.
+    /// [`Job::at_least`](crate::Job::at_least) does not delay the retried run.
     ///
     /// ```
     /// # leasehold::doc_test(async {

@@ -61,6 +61,12 @@ impl Cron {
         self.zone.iana_name().unwrap_or("UTC")
     }
 
+    /// How many seconds the zone is ahead of UTC at `time`.
+    pub(super) fn utc_offset(&self, time: Duration) -> i32 {
+        let second = i64::try_from(time.as_secs()).unwrap_or(i64::MAX);
+        self.zone.to_offset(Timestamp::from_second(second).unwrap_or(Timestamp::MAX)).seconds()
+    }
+
     pub(super) fn note(&self) -> Option<&str> {
         self.expression.note.as_deref()
     }

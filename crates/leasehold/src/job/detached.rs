@@ -6,7 +6,7 @@ use leasehold_core::{Fence, Provided};
 use leasehold_store::error::{ErrorKind, Result};
 
 use super::state::{self, JobState};
-use super::{Begin, Job, RunState, failure, index};
+use super::{Begin, Job, RunState, TurnInfo, failure, index};
 use crate::clock;
 use crate::grant::Grant;
 use crate::lock::Lock;
@@ -50,9 +50,15 @@ impl Job {
     ///
     /// [`ErrorKind::Lost`] if the hold has been lost, or any error from [`Job::last`].
     pub async fn begin_detached(&self, grant: &Grant) -> Result<Option<Begin>> {
+        self.start_detached(grant).await.map(Result::err)
+    }
+
+    /// Like [`Job::begin_detached`], and describes the run that started.
+    #[doc(hidden)]
+    pub async fn start_detached(&self, grant: &Grant) -> Result<Result<TurnInfo, Begin>> {
         let due_check = self.check_due(true).await?;
         if let Some(skip_reason) = due_check.skip_reason() {
-            return Ok(Some(skip_reason));
+            return Ok(Err(skip_reason));
         }
         let was_one_off = due_check.is_one_off();
         let state = due_check.begun(self, grant.fence().unwrap_or(Fence::new(0)));
@@ -65,7 +71,7 @@ impl Job {
             recorder.record_run(key, state.to_stored_run());
         }
         drop(index::spawn_listing(handle, key, &state, was_one_off));
-        Ok(None)
+        Ok(Ok(self.turn_info(&state)))
     }
 
     /// Records the result of a run started by [`Job::begin_detached`]. Release the hold afterwards.

@@ -9,10 +9,14 @@ use leasehold_core::{Fence, Importance, Provided, Version};
 use leasehold_store::error::Result;
 
 use super::pause::{self, Pause};
-use super::schedule::StoredPlan;
-use super::state::{self, JobState};
+use super::schedule::{Schedule, StoredPlan};
+use super::scheduled::TurnInfo;
+use super::state::{self, ALARM_GRACE, JobState};
 use super::{Begin, Job, index, next};
 use crate::{clock, records};
+
+/// A cron run that starts within this time of its schedule was probably started by a scheduler.
+const ON_TIME: Duration = Duration::from_secs(30);
 
 pub(super) struct DueCheck {
     /// The store's time, if it has a clock.
@@ -51,18 +55,75 @@ impl Job {
         }
         let last = state.map(JobState::last);
         let done = |name: &str| state.is_some_and(|state| state.is_done(name));
-        if self.purpose == Purpose::Periodic && self.schedule.version_name().is_some() {
-            return rule::due_for_trigger(now, period, last.as_ref(), done, self.policy);
+        let is_trigger =
+            self.purpose == Purpose::Periodic && self.schedule.version_name().is_some();
+        // `at_least` does not block an operator's retry. Each trigger has a new version, so there
+        // the retry names the last run's.
+        let retried = last.as_ref().filter(|_| is_trigger).map_or(&*period.name, |it| it.period);
+        let mut policy = self.policy;
+        if state.is_some_and(|it| it.is_retried(retried)) {
+            policy.at_least = Duration::ZERO;
         }
-        rule::due(now, period, last.as_ref(), done, self.policy)
+        if is_trigger {
+            return rule::due_for_trigger(now, period, last.as_ref(), done, policy);
+        }
+        rule::due(now, period, last.as_ref(), done, policy)
     }
 
-    fn plan(&self) -> StoredPlan {
-        StoredPlan::new(&self.schedule, self.policy, self.alarms)
+    /// Describes the run that `state` records as started.
+    pub(super) fn turn_info(&self, state: &JobState) -> TurnInfo {
+        let (last, schedule) = (state.last(), self.monitored_schedule());
+        // A trigger belongs to a time of its cron expression, even if it fired slightly early.
+        let begins = last.period_begins.or_else(|| {
+            let period = schedule.zone().and(schedule.period(last.started).ok())?;
+            if period.early(last.started).is_some() { period.next } else { period.begins }
+        });
+        TurnInfo { attempt: state.tries(), scheduled_at: begins.map(|it| schedule.in_own_zone(it)) }
+    }
+
+    /// The schedule on which monitors expect runs.
+    fn monitored_schedule(&self) -> &Schedule {
+        let trigger = self.trigger.as_ref().filter(|_| self.schedule.version_name().is_some());
+        trigger.unwrap_or(&self.schedule)
+    }
+
+    /// Whether a timer calls this job once per period, at an offset that depends on when its
+    /// process started.
+    fn has_fixed_rate(&self) -> bool {
+        self.trigger.is_some() && self.schedule.interval().is_some() && self.policy.late.is_none()
     }
 }
 
 impl DueCheck {
+    fn plan(&self, job: &Job) -> StoredPlan {
+        let plan = StoredPlan::new(job.monitored_schedule(), job.policy, job.alarms);
+        if job.has_fixed_rate() {
+            let offset = self.now.saturating_sub(self.period.begins.unwrap_or_default());
+            return plan.expected_within(Some(offset.saturating_add(ALARM_GRACE)));
+        }
+        let is_cron = job.schedule.zone().is_some();
+        if job.policy.late.is_none() && (job.trigger.is_some() || is_cron && self.is_on_time(job)) {
+            return plan.expected_within(None);
+        }
+        plan
+    }
+
+    /// Whether this period's run and the previous one both started on time. One such run could be a
+    /// coincidence, if the callers poll.
+    fn is_on_time(&self, job: &Job) -> bool {
+        let state = self.state.as_ref().filter(|it| it.has_run() && it.follows(&job.schedule));
+        let Some(state) = state else { return false };
+        let (last, was_on_time) = (state.last(), state.plan().late().is_none());
+        if last.period == self.period.name {
+            return was_on_time;
+        }
+        let on_time = |started: Duration, begins: Option<Duration>| {
+            begins.is_some_and(|begins| started.saturating_sub(begins) <= ON_TIME)
+        };
+        on_time(self.now, self.period.begins)
+            && (was_on_time || on_time(last.started, last.period_begins))
+    }
+
     pub(super) fn skip_reason(&self) -> Option<Begin> {
         let run = || self.state.as_ref().map(JobState::run).unwrap_or_default();
         let pause = self.active_pause();
@@ -126,7 +187,8 @@ impl DueCheck {
             // The job has never run, so record a call that came too late. Otherwise, with a wrong
             // time zone, every run would be missed without any monitor noticing.
             self.period.begins.filter(|_| self.due == Due::Missed)?;
-            let (mut plan, owner) = (job.plan(), job.lock.handle().settings().terms.owner.as_str());
+            let (mut plan, owner) =
+                (self.plan(job), job.lock.handle().settings().terms.owner.as_str());
             plan.has_had_no_run = true;
             return Some(JobState::never_run(&self.period, self.now, owner, plan));
         };
@@ -137,7 +199,9 @@ impl DueCheck {
             // Keep a stored schedule that has not run yet. Otherwise, late hosts with different
             // schedules would keep replacing it, and postpone the alarm forever.
             (Due::Missed, _) if state.plan().has_had_no_run => None,
-            _ => state.replanned(&job.schedule, job.plan(), &self.period),
+            // The instance that ran the job may stop, so expect the next run at the latest offset
+            // of all fixed-rate callers.
+            _ => state.replanned(&job.schedule, self.plan(job), &self.period, job.has_fixed_rate()),
         }
     }
 
@@ -154,7 +218,7 @@ impl DueCheck {
     }
 
     pub(super) fn begun(self, job: &Job, fence: Fence) -> JobState {
-        let missed = self.missed(job);
+        let (missed, plan) = (self.missed(job), self.plan(job));
         let (Self { now, period, state, .. }, lock) = (self, &job.lock);
         if let Some(note) = job.schedule.note() {
             tracing::warn!(job = ?lock.key(), "{note}");
@@ -175,6 +239,6 @@ impl DueCheck {
             // disabled.
             recorder.record_run(lock.key(), last.to_stored_run());
         }
-        state.unwrap_or_default().begun(&period, now, owner, fence).planned(job.plan(), missed)
+        state.unwrap_or_default().begun(&period, now, owner, fence).planned(plan, missed)
     }
 }

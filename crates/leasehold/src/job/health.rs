@@ -79,7 +79,8 @@ impl JobStatus {
     /// Returns whether the next run should have started by now.
     ///
     /// A run must start within [`Job::no_later_than`](super::Job::no_later_than), and before the
-    /// period is over. Without that limit, a cron job has the whole period. A
+    /// period is over. Without that limit, a cron job has five minutes if its last two runs
+    /// started within 30 seconds of their times, and otherwise the whole period. A
     /// [`Schedule::every`](super::Schedule::every) job may start five minutes later in its period
     /// than the last run did, plus an hour for daylight saving changes if the period exceeds an
     /// hour.

@@ -21,6 +21,7 @@ mod pause;
 mod retry;
 mod run;
 mod schedule;
+mod scheduled;
 mod snapshot;
 mod state;
 mod status;
@@ -51,8 +52,9 @@ pub use self::retry::Retry;
 pub(crate) use self::retry::retry;
 pub use self::run::{PastRun, Run, RunState};
 pub use self::schedule::{Schedule, Times};
+pub use self::scheduled::{ScheduledTime, TurnInfo};
 pub use self::status::JobStatus;
-pub(crate) use self::status::status_with;
+pub(crate) use self::status::{status_of, status_with};
 pub use self::turn::Turn;
 
 /// Work that succeeds at most once per period or version, on one machine in a fleet.
@@ -91,6 +93,7 @@ pub struct Job {
     policy: Policy,
     alarms: Alarms,
     purpose: Purpose,
+    trigger: Option<Schedule>,
 }
 
 /// The result of trying to start a job.
@@ -142,7 +145,8 @@ impl Job {
         records::ensure_records(lock.handle().store(), "create the job", lock.key())?;
         records::ensure_not_internal(lock.handle().store(), "create the job", lock.key())?;
         let purpose = schedule.version_name().map_or(Purpose::Periodic, |_| Purpose::Version);
-        Ok(Self { lock, schedule, policy: Policy::default(), alarms: Alarms::default(), purpose })
+        let (policy, alarms) = Default::default();
+        Ok(Self { lock, schedule, policy, alarms, purpose, trigger: None })
     }
 
     /// Returns the job's lock.
@@ -180,8 +184,8 @@ impl Job {
     /// after a failure or crash, or to time that [`Job::begin_or_wait`] spends waiting for another
     /// run.
     ///
-    /// The job becomes [overdue](JobStatus::is_overdue) after this time. With [`Duration::MAX`], or
-    /// a cron expression without a limit, it only becomes overdue when the period is over.
+    /// The job becomes [overdue](JobStatus::is_overdue) after this time. With [`Duration::MAX`], it
+    /// only becomes overdue when the period is over.
     #[must_use]
     pub const fn no_later_than(mut self, late: Duration) -> Self {
         self.policy.late = Some(late);
@@ -217,6 +221,16 @@ impl Job {
     #[must_use]
     pub const fn purpose(mut self, purpose: Purpose) -> Self {
         self.purpose = purpose;
+        self
+    }
+
+    /// Declares that a scheduler calls the job on `schedule`, so that a missing call raises an
+    /// alarm within minutes. Pass a periodic job's own schedule. For a version that represents one
+    /// trigger, [`Schedule::every`] is the longest time between the end of a call and the next.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn triggered_by(mut self, schedule: Schedule) -> Self {
+        self.trigger = Some(schedule);
         self
     }
 
@@ -359,7 +373,8 @@ impl Job {
         let was_one_off = due_check.is_one_off();
         let state = due_check.begun(self, guard.fence());
         let recorder = self.lock.run_recorder().cloned();
-        Turn::begin(guard, state, began, was_one_off, recorder).await.map(Begin::Turn)
+        let info = self.turn_info(&state);
+        Turn::begin(guard, state, info, began, was_one_off, recorder).await.map(Begin::Turn)
     }
 
     /// Returns the last run, if any. This only reads, so it is cancel safe.

@@ -28,6 +28,26 @@ impl NextPeriod {
         Self::not_before(state, schedule, pause.map_or(Some(Duration::ZERO), |pause| pause.until)?)
     }
 
+    /// Like [`NextPeriod::after`], for a scheduler that gives each run its own version. Triggers
+    /// are skipped during a run, a pause and `at_least`.
+    pub(super) fn of_trigger(state: &JobState, pause: Option<&Pause>) -> Option<Self> {
+        let (trigger, last) = (state.trigger()?, state.last());
+        let resumed = pause.map_or(Some(Duration::ZERO), |pause| pause.until)?;
+        let allowed = last.started.saturating_add(state.plan().at_least());
+        let from = allowed.max(resumed).max(last.ended.unwrap_or_default());
+        let begins = if let Some(interval) = trigger.interval() {
+            from.saturating_add(interval)
+        } else {
+            // A host whose clock is ahead runs a task before its time, by the store's clock.
+            let around = trigger.period(last.started).ok()?;
+            let length = around.next?.saturating_sub(around.begins.unwrap_or_default());
+            let covered = last.started.saturating_add(ALARM_GRACE.min(length / 2));
+            trigger.period(from.max(covered)).ok()?.next?
+        };
+        let overdue_at = begins.saturating_add(ALARM_GRACE);
+        Some(Self { begins, ends: overdue_at, overdue_at })
+    }
+
     fn not_before(
         state: &JobState,
         schedule: Option<&Schedule>,
@@ -62,7 +82,6 @@ impl NextPeriod {
         let length = ends.saturating_sub(begins);
         let allowed_delay = match plan.late() {
             Some(late) => late.min(length),
-            // Only older releases store a cron schedule without a lateness limit.
             None if is_cron => ALARM_GRACE.min(length),
             None => {
                 // The offset is unknown until a new schedule has run.

@@ -1,13 +1,12 @@
 //! Explains why a caller may not run a job, and decides whether that is an error. The CLI, the
 //! gateway and the language bindings all share this decision.
 
-use std::time::Duration;
-
 use leasehold_core::duration::exact;
 use leasehold_core::job::Reason;
 use leasehold_core::text::{quoted, shown};
 use leasehold_store::error::ErrorKind;
 
+use super::scheduled::utc;
 use super::{Begin, Job, Run, RunState};
 
 /// Explains a [`Begin`] that has no turn.
@@ -88,38 +87,5 @@ impl Job {
             "{what}, and will not be retried. To let it run again, use `{retry}`. You can also \
              {retries}{other}. `leasehold forget KEY` deletes all its runs"
         )
-    }
-}
-
-/// Formats a Unix time as RFC 3339. This avoids `jiff`, which is only available with the `cron`
-/// feature.
-pub(super) fn utc(time: Duration) -> String {
-    let (days, second) = (time.as_secs() / 86_400, time.as_secs() % 86_400);
-    // Count 400-year cycles from 0000-03-01, so that a leap day is the last day of its year.
-    let (cycle, day) = ((days + 719_468) / 146_097, (days + 719_468) % 146_097);
-    let year = (day - day / 1460 + day / 36_524 - day / 146_096) / 365;
-    let day = day - (365 * year + year / 4 - year / 100);
-    let month = (5 * day + 2) / 153;
-    format!(
-        "{}-{:02}-{:02}T{:02}:{:02}:{:02}Z",
-        400 * cycle + year + month / 10,
-        (month + 2) % 12 + 1,
-        day - (153 * month + 2) / 5 + 1,
-        second / 3600,
-        second / 60 % 60,
-        second % 60
-    )
-}
-
-#[cfg(all(test, feature = "cron"))]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn times_are_formatted_as_jiff_formats_them() {
-        for second in (0..4_200_000_000_u32).step_by(86_399) {
-            let expected = jiff::Timestamp::from_second(second.into()).unwrap().to_string();
-            assert_eq!(utc(Duration::from_secs(second.into())), expected);
-        }
     }
 }

@@ -8,9 +8,9 @@ use leasehold_core::text::quoted;
 use leasehold_core::{Importance, Key, Provided};
 use leasehold_store::error::Result;
 
-use super::no_turn::utc;
 use super::operator::read_known_job;
 use super::run::RunState;
+use super::scheduled::utc;
 use super::snapshot::{self, JobSnapshot};
 use super::state::JobState;
 use crate::records;
@@ -43,6 +43,9 @@ pub(crate) async fn retry(
             snapshot.last.period_begins.is_none().then_some(snapshot.last.period.as_str());
         let version = version.or(last_version);
         let what = match version {
+            _ if snapshot.state.trigger().is_some() && version == last_version => {
+                "its last trigger".to_owned()
+            }
             Some(version) => format!("version {}", quoted(version)),
             None => {
                 format!(
@@ -65,8 +68,12 @@ pub(crate) async fn retry(
                 (_, Some(holder)) if holder.is_freeze() => " after it has been unfrozen",
                 _ => "",
             };
-            let unless = version.map_or("", |_| ", unless another version succeeds first");
-            let detail = format!("will run again for {what} when it is next called{when}{unless}");
+            let detail = if snapshot.state.trigger().is_some() {
+                format!("will run when it is next called{when}, even within `lockAtLeastFor`")
+            } else {
+                let unless = version.map_or("", |_| ", unless another version succeeds first");
+                format!("will run again for {what} when it is next called{when}{unless}")
+            };
             return Ok((Retry { is_allowed: true, detail }, version.map(str::to_owned)));
         }
     }
@@ -85,6 +92,9 @@ fn decide(snapshot: &JobSnapshot, earlier: Option<&str>, what: &str) -> Result<J
         (RunState::Running, _) => {
             Err("is running, so it was not retried. Wait for this run to end".to_owned())
         }
+        (_, Some(_)) if state.trigger().is_some() => {
+            Err("has a new version for each trigger, so retry it without a version".to_owned())
+        }
         (_, Some(version)) if state.is_done(version) => Err(succeeded),
         (_, Some(version)) => state.retrying_earlier(version).ok_or_else(|| {
             format!("has no failure recorded for {what}. `leasehold history` lists its versions")
@@ -92,7 +102,7 @@ fn decide(snapshot: &JobSnapshot, earlier: Option<&str>, what: &str) -> Result<J
         _ if last.next.is_some_and(|next| next <= *now) => {
             Err(format!("last ran for {what}, which is over. {CATCH_UP_HINT}"))
         }
-        (RunState::Succeeded, _) if state.has_earlier_failures() => {
+        (RunState::Succeeded, _) if state.has_earlier_failures() && state.trigger().is_none() => {
             Err(format!("{succeeded}. To retry an earlier version, specify that version"))
         }
         (RunState::Succeeded, _) => Err(succeeded),

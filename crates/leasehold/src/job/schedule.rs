@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "cron")]
 use super::cron::Cron;
+use super::scheduled::ScheduledTime;
 use crate::records::millis;
 
 /// When a job runs: once per period or once per version.
@@ -166,6 +167,20 @@ impl Schedule {
         if let When::Version(name) = &self.0 { Some(name) } else { None }
     }
 
+    /// The length of a period, for [`Schedule::every`].
+    pub(super) const fn interval(&self) -> Option<Duration> {
+        if let When::Every(every) = &self.0 { Some(*every) } else { None }
+    }
+
+    pub(super) fn in_own_zone(&self, unix: Duration) -> ScheduledTime {
+        let utc_offset = match &self.0 {
+            When::Every(_) | When::Version(_) => 0,
+            #[cfg(feature = "cron")]
+            When::Cron(cron) => cron.utc_offset(unix),
+        };
+        ScheduledTime { unix, utc_offset }
+    }
+
     pub(super) fn note(&self) -> Option<&str> {
         match &self.0 {
             When::Every(_) | When::Version(_) => None,
@@ -215,7 +230,7 @@ impl Schedule {
 }
 
 /// A job's schedule and limits, as stored in its record. Monitors compute the job's health and
-/// missed periods from this.
+/// missed periods from this. If each trigger has its own version, this has the trigger's schedule.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(super) struct StoredPlan {
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -223,6 +238,7 @@ pub(super) struct StoredPlan {
     /// The expression and time zone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     cron: Option<(String, String)>,
+    /// How late in its period a run may start. Without this, a cron job is expected on time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     late: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -265,6 +281,15 @@ impl StoredPlan {
             alarm_after: alarms.without_success.map(millis),
             has_had_no_run: false,
         }
+    }
+
+    /// Replaces the lateness limit for monitors. It does not keep a late run from starting.
+    pub(super) fn expected_within(self, late: Option<Duration>) -> Self {
+        Self { late: late.map(millis), ..self }
+    }
+
+    pub(super) const fn has_schedule(&self) -> bool {
+        self.every.is_some() || self.cron.is_some()
     }
 
     pub(super) fn is_of(&self, schedule: &Schedule) -> bool {

@@ -217,12 +217,14 @@ impl JobState {
     }
 
     /// Stores the changed schedule of a caller that is skipping `period`. Returns `None` if nothing
-    /// changed or a runner may still write the record.
+    /// changed or a runner may still write the record. If `may_postpone` is set, a later limit in
+    /// `plan` is a change too.
     pub(super) fn replanned(
         &self,
         schedule: &Schedule,
         mut plan: StoredPlan,
         period: &Period,
+        may_postpone: bool,
     ) -> Option<Self> {
         let is_version = period.begins.or(period.next).is_none() || self.period_begins.is_none();
         if is_version || self.ended.is_none() {
@@ -230,9 +232,10 @@ impl JobState {
         }
         let mut state = self.clone();
         if self.follows(schedule) {
-            // The schedule is the same, so only write if `at_least` changed. The lateness limit is
-            // not compared, because it grows while a caller waits.
-            let stored = self.plan.as_ref().filter(|it| it.at_least() != plan.at_least())?;
+            // Other callers' lateness limits are not compared, because they grow during a wait.
+            let stored = self.plan.as_ref().filter(|it| {
+                it.at_least() != plan.at_least() || (may_postpone && it.late() < plan.late())
+            })?;
             plan.has_had_no_run = stored.has_had_no_run;
         } else {
             (state.next, plan.has_had_no_run) = (period.next.map(millis), true);
@@ -268,6 +271,16 @@ impl JobState {
         let mut state = self.clone();
         state.tried.iter_mut().find(|(name, _)| name == version)?.1 = 0;
         Some(state.with_retried(version))
+    }
+
+    /// Whether an operator has retried `version` since the last success.
+    pub(super) fn is_retried(&self, version: &str) -> bool {
+        self.retried.iter().any(|name| name == version)
+    }
+
+    /// The schedule of the scheduler that gives each run its own version, if it is known.
+    pub(super) fn trigger(&self) -> Option<Schedule> {
+        self.plan.as_ref().filter(|_| self.period_begins.is_none())?.schedule()
     }
 
     pub(super) fn has_earlier_failures(&self) -> bool {
@@ -309,7 +322,7 @@ impl JobState {
     pub(super) const fn is_one_off(&self) -> bool {
         let is_done = self.period_begins.is_none() && matches!(self.ok, Some(true));
         let is_alone = self.done.len() == 1 && self.tried.is_empty() && self.postponed.is_none();
-        is_done && is_alone && self.plan.is_some()
+        is_done && is_alone && matches!(&self.plan, Some(plan) if !plan.has_schedule())
     }
 
     pub(super) fn is_expired_one_off(&self, now: Duration) -> bool {
@@ -321,7 +334,7 @@ impl JobState {
         self.plan.clone().unwrap_or_default()
     }
 
-    fn tries(&self) -> u32 {
+    pub(super) fn tries(&self) -> u32 {
         self.tries.unwrap_or(self.failures.saturating_add(u32::from(self.ok != Some(false))))
     }
 

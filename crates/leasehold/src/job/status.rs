@@ -12,7 +12,7 @@ use super::schedule::Schedule;
 use super::snapshot::{self, JobSnapshot};
 use super::state::{ALARM_GRACE, Failure};
 use super::{actions, failure};
-use crate::recorder::action_log::OperatorAction;
+use crate::recorder::action_log::{ActionReader, OperatorAction};
 use crate::recorder::stored::{self, StoredHistory, StoredRun};
 use crate::session::Handle;
 
@@ -74,6 +74,12 @@ pub(super) async fn status(
     status_with(handle, key, history, actions).await
 }
 
+/// Like [`status`], and also reads the job's operator actions.
+pub(crate) async fn status_of(handle: &Handle, key: &Key) -> Result<Option<JobStatus>> {
+    let actions = ActionReader::default().of_key(handle, key).await?.actions;
+    status(handle, key, actions).await
+}
+
 /// Like [`status`], with a history that was already read. The last run comes from the job's own
 /// record, which every runner writes.
 pub(crate) async fn status_with(
@@ -120,6 +126,7 @@ pub(super) fn from_snapshot(
         };
         runs.extend((count > 0).then(|| missed(from, end.min(now), count)));
     }
+    let next = next.or_else(|| NextPeriod::of_trigger(&state, pause.as_ref()));
     let succeeded = runs.iter().filter(|run| run.state == RunState::Succeeded);
     let alarm_after = plan.alarm_after();
     let run_limit = plan

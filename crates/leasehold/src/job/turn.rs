@@ -17,6 +17,7 @@ use parking_lot::Mutex;
 
 use super::failure;
 use super::index::{self, ListingTask};
+use super::scheduled::{ScheduledTime, TurnInfo};
 use super::state::{self, JobState};
 use crate::guard::{Certainty, Guard, Released};
 use crate::recorder::Recorder;
@@ -35,6 +36,7 @@ use crate::{clock, metrics, records};
 pub struct Turn {
     guard: Guard,
     state: JobState,
+    info: TurnInfo,
     /// When the run started, on the store's clock and on the local clock.
     began: (Duration, Moment),
     /// Whether a duplicate of the write that started the run may still reach the store.
@@ -50,6 +52,7 @@ impl Turn {
     pub(super) async fn begin(
         guard: Guard,
         state: JobState,
+        info: TurnInfo,
         began: (Duration, Moment),
         was_one_off: bool,
         recorder: Option<Arc<Recorder>>,
@@ -78,6 +81,7 @@ impl Turn {
         let turn = Self {
             guard,
             state,
+            info,
             began,
             certainty,
             has_reported_loss,
@@ -115,6 +119,22 @@ impl Turn {
     /// Checks that the lock is still held. See [`Guard::check`].
     pub fn check(&self) -> Result<()> {
         self.guard.check().inspect_err(|_| self.has_reported_loss.store(true, Ordering::Relaxed))
+    }
+
+    /// Returns the start of the period that this run belongs to, or `None` for a version.
+    ///
+    /// Use it instead of the current time to decide what to work on. It is the same for a late
+    /// start and for every retry, even after midnight.
+    #[must_use]
+    pub const fn scheduled_at(&self) -> Option<ScheduledTime> {
+        self.info.scheduled_at
+    }
+
+    /// Returns which attempt this is for the period or version, starting at 1. Earlier runs count
+    /// whether they failed, died or were interrupted.
+    #[must_use]
+    pub const fn attempt(&self) -> u32 {
+        self.info.attempt
     }
 
     /// Returns how many earlier runs failed in this period.
