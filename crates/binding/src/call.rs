@@ -39,6 +39,9 @@ enum Operation {
     Take,
     Leader,
     Jobs,
+    Retry,
+    Pause,
+    Resume,
     Inspect,
     History,
     Break,
@@ -72,6 +75,8 @@ impl Operation {
                 | Self::Rebalance
                 | Self::Freeze
                 | Self::Take
+                | Self::Retry
+                | Self::Pause
                 | Self::History
                 | Self::Break
                 | Self::Proclaim
@@ -248,6 +253,9 @@ impl Call {
             }
             Operation::Leader
             | Operation::Jobs
+            | Operation::Retry
+            | Operation::Pause
+            | Operation::Resume
             | Operation::Inspect
             | Operation::History
             | Operation::Break
@@ -296,6 +304,15 @@ impl Call {
                 let prefix = self.prefix;
                 Work::of(async move { engine.jobs(&prefix).await })
             }
+            Operation::Retry => {
+                let request = self.request()?;
+                Work::of(async move { engine.retry(&key, &request).await })
+            }
+            Operation::Pause => {
+                let request = self.request()?;
+                Work::of(async move { engine.pause(&key, &request).await })
+            }
+            Operation::Resume => Work::of(async move { engine.resume(&key).await }),
             Operation::History => {
                 let request = self.request()?;
                 Work::of(async move { engine.history(&key, &request).await })

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold::{Client, Fence, Grant, Guard, Key, Leader, OuterHold, Processing, Released, Turn};
+use leasehold_operations::RunInfo;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
@@ -37,6 +38,7 @@ pub struct Hold {
     key: Key,
     fence: u64,
     is_pool_member: bool,
+    run: Option<Box<RunInfo>>,
     kind: Mutex<Option<HoldKind>>,
 }
 
@@ -111,11 +113,21 @@ async fn give_up(turn: Turn) -> leasehold::Result<Released> {
 
 impl Hold {
     pub(crate) const fn new(key: Key, fence: u64, kind: HoldKind) -> Self {
-        Self { key, fence, is_pool_member: false, kind: Mutex::new(Some(kind)) }
+        Self { key, fence, is_pool_member: false, run: None, kind: Mutex::new(Some(kind)) }
     }
 
     pub(crate) fn into_pool_member(self) -> Self {
         Self { is_pool_member: true, ..self }
+    }
+
+    pub(crate) fn into_run(self, run: RunInfo) -> Self {
+        Self { run: Some(Box::new(run)), ..self }
+    }
+
+    /// Returns the attempt and the scheduled time, if this is a job run.
+    #[must_use]
+    pub fn run(&self) -> Option<&RunInfo> {
+        self.run.as_deref()
     }
 
     /// The key, if the engine chose it from a pool.

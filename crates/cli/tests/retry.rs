@@ -42,6 +42,50 @@ fn a_failed_migration_is_retried_and_keeps_its_history() {
 }
 
 #[test]
+fn a_command_gets_its_period_and_its_attempt() {
+    const PRINT: &str =
+        r#"echo "$LEASEHOLD_ATTEMPT/$LEASEHOLD_SCHEDULED_DATE/$LEASEHOLD_SCHEDULED_AT"; false"#;
+    let line = |attempt| format!("{attempt}/2020-07-01/2020-07-01T23:30:00-04:00\n");
+    for has_gateway in [false, true] {
+        let lab = Lab::new();
+        let gateway = has_gateway.then(|| lab.gateway(&[]));
+        let url = gateway.as_ref().map_or_else(|| lab.store(), Gateway::url);
+        let once = |flags: &[&str], command: &[&str]| {
+            let arguments = [&["once"], flags, &["--"], command, &["sh", "-c", PRINT]];
+            lab.run_through(&url, &arguments.concat()).stdout
+        };
+        let cron = "CRON_TZ=America/New_York 0 30 23 1 7 ? 2020,2999";
+        let flags = ["report", "--cron", cron, "--catch-up", "--retries", "1"];
+        assert_eq!(once(&flags, &[]), line(1) + &line(2));
+        shows(&lab.run_through(&url, &["retry", "report"]), 0, &["run again"]);
+        assert_eq!(once(&flags[..4], &[]), line(3));
+
+        let inner = [env!("CARGO_BIN_EXE_leasehold"), "once", "inner", "--version", "v1", "--"];
+        assert_eq!(once(&["outer", "--cron", cron, "--catch-up"], &inner), "1//\n");
+    }
+}
+
+#[test]
+fn why_says_that_a_job_has_failed_or_is_paused() {
+    for has_gateway in [false, true] {
+        let lab = Lab::new();
+        let gateway = has_gateway.then(|| lab.gateway(&[]));
+        let url = gateway.as_ref().map_or_else(|| lab.store(), Gateway::url);
+        let run = |arguments: &[&str]| lab.run_through(&url, arguments);
+        let once = |command| run(&["once", "db", "--version", "v1", "--", command]);
+        shows(&once("false"), 1, &[]);
+        shows(&run(&["why", "db"]), 0, &["db  failed at", "no retries left", "exit code 1"]);
+        assert_eq!(run(&["why", "db", "--json"]).json()["job"]["health"], "failed");
+        shows(&run(&["pause", "db", "--reason", "audit"]), 0, &[]);
+        shows(&run(&["why", "db"]), 0, &["db  paused at", "until it is resumed: audit"]);
+        shows(&run(&["resume", "db"]), 0, &[]);
+        shows(&run(&["retry", "db"]), 0, &[]);
+        shows(&once("true"), 0, &[]);
+        shows(&run(&["why", "db"]), 0, &["db  free at", "The last run succeeded"]);
+    }
+}
+
+#[test]
 fn an_expired_pause_and_a_forget_leave_a_trace() {
     let lab = Lab::new();
     let as_carol = |arguments: &[&str]| {

@@ -219,7 +219,8 @@ impl NodeThread {
         }
     }
 
-    /// Serializes a result. A grant lists each hold's id and fencing token.
+    /// Serializes a result. A grant lists each hold's id and fencing token, and for a job run its
+    /// attempt and scheduled time.
     pub(crate) fn reply(&self, outcome: Result<Reply>) -> String {
         match outcome {
             Ok(Reply::Holds(all)) => {
@@ -227,7 +228,9 @@ impl NodeThread {
                 text.push_str(r#"{"value":{"holds":["#);
                 for (at, hold) in all.into_iter().enumerate() {
                     let (comma, fence) = (if at == 0 { "" } else { "," }, hold.fence());
-                    let _ = write!(text, "{comma}[{},{fence}]", self.dispatcher.handles.keep(hold));
+                    let run = hold.run().map(|run| format!(",{}", serde_json::json!(run)));
+                    let (id, run) = (self.dispatcher.handles.keep(hold), run.unwrap_or_default());
+                    let _ = write!(text, "{comma}[{id},{fence}{run}]");
                 }
                 text + "]}}"
             }

@@ -4,7 +4,8 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use crate::json::{Job, Party, Pause, Times};
-use leasehold::{Begin, Client, Error, ErrorKind, Key, Purpose, Reason, Result, Schedule};
+use leasehold::internal::TurnInfo;
+use leasehold::{Begin, Client, Error, ErrorKind, Key, Purpose, Reason, Result, Schedule, Turn};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -52,9 +53,10 @@ pub struct JobRequest {
     /// it is done. Default: `false`.
     #[serde(default)]
     pub migration: bool,
-    /// Whether `version` only identifies one trigger of a scheduler whose schedule is unknown. The
-    /// job is then treated as periodic, so a trigger within `at_least_ms` is skipped rather than
-    /// missed. Default: `false`.
+    /// Whether the caller is a scheduler that fires at `cron` or `every_ms`, so that a missing call
+    /// raises an alarm within minutes. With a `version`, which then only identifies one trigger,
+    /// every call runs unless it comes within `at_least_ms`, and the schedule is optional. Default:
+    /// `false`.
     #[serde(default)]
     pub trigger: bool,
     /// How long the run's lock lasts after it is acquired or renewed. Default: the gateway's TTL.
@@ -66,14 +68,19 @@ pub struct JobRequest {
 impl JobRequest {
     /// Builds the schedule from `every_ms`, `cron` or `version`.
     pub fn schedule(&self) -> Result<Schedule> {
+        match &self.version {
+            Some(version) if self.trigger && !self.migration => Schedule::version(version),
+            version => self.schedule_with(version.as_deref()),
+        }
+    }
+
+    fn schedule_with(&self, version: Option<&str>) -> Result<Schedule> {
         let invalid = |detail| Err(Error::new(ErrorKind::Invalid, "create a schedule", detail));
-        match (self.every_ms, &self.cron, &self.version) {
+        match (self.every_ms, &self.cron, version) {
             (Some(_), ..) | (_, Some(_), _) | (.., None) if self.migration => {
                 invalid("a migration needs a `version`, and cannot have another schedule")
             }
-            (_, _, version) if self.trigger && (self.migration || version.is_none()) => {
-                invalid("a `trigger` needs a `version`, and cannot be a `migration`")
-            }
+            _ if self.trigger && self.migration => invalid("a `trigger` cannot be a `migration`"),
             (Some(every), None, None) => Schedule::every(Duration::from_millis(every)),
             (None, None, Some(version)) => Schedule::version(version),
             #[cfg(feature = "cron")]
@@ -109,7 +116,33 @@ impl JobRequest {
         let job = alarm_after.into_iter().fold(job, leasehold::Job::alarm_after);
         let job = if self.migration { job.purpose(Purpose::Migration) } else { job };
         let job = if self.trigger { job.purpose(Purpose::Periodic) } else { job };
+        let has_times = self.trigger && (self.every_ms.is_some() || self.cron.is_some());
+        let job = if has_times { job.triggered_by(self.schedule_with(None)?) } else { job };
         Ok(late.into_iter().fold(job, leasehold::Job::no_later_than))
+    }
+}
+
+/// The fields that a job run adds to its hold. See [`Granted`].
+#[derive(Debug, Clone, Serialize)]
+pub struct RunInfo {
+    /// The attempt number.
+    pub attempt: u32,
+    /// The start of the run's period, or `None` for a version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scheduled_at: Option<String>,
+}
+
+impl From<&Turn> for RunInfo {
+    fn from(turn: &Turn) -> Self {
+        Self { attempt: turn.attempt(), scheduled_at: turn.scheduled_at().map(|it| it.to_string()) }
+    }
+}
+
+impl RunInfo {
+    /// Reads a gateway's turn. Returns `None` if the hold is not a job run.
+    #[must_use]
+    pub fn of(turn: &Granted) -> Option<Self> {
+        Some(Self { attempt: turn.attempt?, scheduled_at: turn.scheduled_at.clone() })
     }
 }
 
@@ -187,7 +220,9 @@ impl JobAnswer {
 
     /// Builds the response for a caller that must run the job now.
     #[must_use]
-    pub fn turn(turn: Granted) -> Self {
+    pub fn turn(mut turn: Granted, info: TurnInfo) -> Self {
+        turn.attempt = Some(info.attempt);
+        turn.scheduled_at = info.scheduled_at.map(|it| it.to_string());
         Self::run(turn.key.clone(), Some(turn))
     }
 

@@ -176,6 +176,10 @@ pub struct Why {
     /// `true` for a completed idempotency key, and otherwise absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub done: Option<bool>,
+    /// The job's status, if the key is a job. A job that has failed or is paused does not run, even
+    /// if nobody holds its key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub job: Option<Job>,
     /// Whether the gateway could read all queues in time. If not, a holder that is waiting for
     /// another key may be shown as not waiting.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -204,8 +208,15 @@ impl Why {
             freeze,
             greatest_sequence,
             done: why.is_done.then_some(true),
+            job: None,
             is_complete,
         }
+    }
+
+    /// Adds the status of the key's job.
+    #[must_use]
+    pub fn with_job(self, job: Option<leasehold::JobStatus>) -> Self {
+        Self { job: job.map(Job::from), ..self }
     }
 
     /// Adds the callers that are waiting for the key.

@@ -181,6 +181,13 @@ pub struct Granted {
     /// How long this request waited, by the gateway's clock, which may run up to 10% fast. Unless it
     /// is renewed, the hold is safe for `0.9 * waited_ms + left_ms` after the caller sent the request.
     pub waited_ms: u64,
+    /// For a job run, which attempt this is for its period or version, starting at 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attempt: Option<u32>,
+    /// For a periodic job, the start of the run's period, in RFC 3339 format with the offset of the
+    /// job's time zone. It is the same for every retry.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scheduled_at: Option<String>,
 }
 
 /// The result of a release.

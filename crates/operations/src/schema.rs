@@ -12,7 +12,8 @@ use utoipa::{IntoParams as _, ToSchema};
 
 use crate::{
     BreakRequest, Event, FreezeRequest, Frozen, HistoryRequest, IdempotentRequest, Inspection,
-    JobAnswer, JobRequest, LockRequest, RateRequest, Rebalance, RebalanceRequest, StoredResult,
+    JobAnswer, JobRequest, LockRequest, PauseChange, PauseRequest, RateRequest, Rebalance,
+    RebalanceRequest, Retry, RetryRequest, StoredResult,
 };
 
 /// The fields that only a single-lock request accepts.
@@ -124,7 +125,8 @@ impl Schema {
         self.operation("campaign", &one, fields, "a grant: you are the leader");
         let mut fields = self.add::<JobRequest>();
         fields.remove("local_zones");
-        let value = "a grant: run the job. Or an `action`, which is `skip` or `error`, with a \
+        let value = "a grant: run the job. Its hold also has the `attempt` and, for a periodic job, \
+                     `scheduled_at`. Or an `action`, which is `skip` or `error`, with a \
                      `reason`, a `message`, and the name of the `error`.";
         self.operation("begin", &one, fields, value);
         let fields = self.add::<IdempotentRequest>();
@@ -170,6 +172,11 @@ impl Schema {
         );
         self.plain("inspect", "key", "the same as the gateway's response");
         self.plain("jobs", "prefix", "a list of jobs, in the gateway's format");
+        let fields = self.add::<RetryRequest>();
+        self.operation("retry", "key", fields, "`is_allowed`, and a `detail` that explains it");
+        let fields = self.add::<PauseRequest>();
+        self.operation("pause", "key", fields, "the `pause`");
+        self.plain("resume", "key", "the `pause` that ended, which is `null` if there was none");
         let fields = HistoryRequest::into_params(|| Some(ParameterIn::Query)).into_iter();
         let fields =
             fields.map(|it| (it.name, json!({ "type": "integer", "description": it.description })));
@@ -202,6 +209,8 @@ impl Schema {
             Self::add::<StoredResult>,
             Self::add::<Rebalance>,
             Self::add::<Frozen>,
+            Self::add::<Retry>,
+            Self::add::<PauseChange>,
         ] {
             add(self);
         }

@@ -78,6 +78,12 @@ impl Hold {
         self.hold().key()
     }
 
+    /// A job run's attempt and scheduled time.
+    #[getter]
+    fn run(&self) -> Option<(u32, Option<String>)> {
+        self.hold().run().map(|run| (run.attempt, run.scheduled_at.clone()))
+    }
+
     fn remaining(&self) -> f64 {
         if is_forked() { 0.0 } else { self.hold().remaining().as_secs_f64() }
     }

@@ -12,7 +12,7 @@ use leasehold::{
     Ahead, Begin, Delivery, ErrorKind, Key, Moment, Released, Result, RunState, clock,
 };
 use leasehold_operations::json::{Job, Party, Pause, Times, millis};
-use leasehold_operations::{Ended, Granted, IdempotentRequest, JobRequest, LockRequest};
+use leasehold_operations::{Ended, Granted, IdempotentRequest, JobRequest, LockRequest, RunInfo};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -72,6 +72,7 @@ pub enum JobStart {
 #[derive(Debug)]
 pub struct RemoteTurn {
     pub lease: Lease,
+    pub run: RunInfo,
     /// Set if the run is recorded as failed. Shared with the client.
     has_failed: Arc<AtomicBool>,
 }
@@ -190,17 +191,20 @@ impl Remote {
         call.timeout = BEGIN_TIMEOUT;
         let own = key.clone();
         let claiming = self.claim(call, async move |shared, reply| {
-            let Reply::<JobResponse> { mut body, sent } = reply?;
-            let Some(turn) = body.turn.take() else { return Ok((None, body)) };
+            let Reply::<JobResponse> { body, sent } = reply?;
+            let Some(turn) = &body.turn else { return Ok((None, body)) };
             let ticket =
                 Ticket::new(&shared, own, turn.token.clone(), (END_ROUTE, Some(turn.fence)));
-            Ok::<_, Fault>((Some(Lease::start(ticket, &turn, sent).await), body))
+            Ok::<_, Fault>((Some(Lease::start(ticket, turn, sent).await), body))
         });
         let step = match claiming.await?? {
-            (Some(lease), _) => {
+            (Some(lease), response) => {
+                let run = response.turn.as_ref().and_then(RunInfo::of);
+                let run = run
+                    .ok_or_else(|| unreadable().into_error("start the job").at(self).about(key))?;
                 let (lease, has_failed) =
                     (self.check_in_time(lease)?, Arc::clone(&self.has_failed_run));
-                Step::Done(JobStart::Turn(Box::new(RemoteTurn { lease, has_failed })))
+                Step::Done(JobStart::Turn(Box::new(RemoteTurn { lease, run, has_failed })))
             }
             (None, response) => self
                 .without_turn(response, sent)
@@ -294,7 +298,7 @@ impl Remote {
 impl RemoteTurn {
     /// Records the end of a run and releases its lock.
     pub async fn end(self, end: RunEnd) -> Result<Released> {
-        let Self { mut lease, has_failed } = self;
+        let Self { mut lease, has_failed, .. } = self;
         let reached_max_hold = lease.has_reached_max_hold();
         if lease.remaining().is_zero() && !reached_max_hold {
             lease.ticket.abandon_run();

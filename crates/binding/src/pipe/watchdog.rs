@@ -49,6 +49,8 @@ pub(super) struct GrantedHold {
     #[serde(skip_serializing_if = "Option::is_none")]
     key: Option<String>,
     left_ms: u64,
+    #[serde(flatten)]
+    run: Option<leasehold_operations::RunInfo>,
 }
 
 impl WatchedHold {
@@ -70,7 +72,7 @@ impl HoldWatchdog {
 
     pub(super) fn begin(self: &Arc<Self>, hold: Hold, ttl: Duration) -> GrantedHold {
         let (fence, left) = (hold.fence(), hold.remaining());
-        let key = hold.chosen_key().map(str::to_owned);
+        let (key, run) = (hold.chosen_key().map(str::to_owned), hold.run().cloned());
         let number = self.handles.keep(hold);
         let mut watched =
             WatchedHold { ttl, until: Moment::ORIGIN, watch: None, is_loss_reported: false };
@@ -81,7 +83,7 @@ impl HoldWatchdog {
             tokio::spawn(Arc::clone(self).watch_new());
         }
         new.push(number);
-        GrantedHold { fence, hold: number, key, left_ms }
+        GrantedHold { fence, hold: number, key, left_ms, run }
     }
 
     async fn watch_new(self: Arc<Self>) {

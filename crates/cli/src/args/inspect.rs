@@ -53,13 +53,15 @@ pub(crate) struct InspectArgs {
 /// all machines. If the holders are waiting for each other in a cycle, they are deadlocked and the
 /// exit code is 1. One of the `run` commands waiting in the cycle exits with 95.
 ///
+/// For a job, it also shows whether it has failed, is paused or is overdue.
+///
 /// Some deadlocks are not detected: a cycle across several stores, a `run --shared` nested in
 /// another one while a writer is waiting between them, and a cycle of keys that the user is not
 /// allowed to list. Pass --wait to the inner `run` so that these time out.
 ///
 /// With --json: {"key", "links": [{"key", "holder", "waiter"}], "deadlock": [KEYS], "closed_by"}.
 /// `closed_by` is the waiter that closed the cycle. Holders, waiters and "quarantine_ms" are as in
-/// `inspect`. A key may also have "freeze", "greatest_sequence" and "done".
+/// `inspect`. A key may also have "freeze", "greatest_sequence", "done" and "job".
 #[derive(Debug, Group)]
 pub(crate) struct WhyArgs {
     /// The key

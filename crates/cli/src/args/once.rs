@@ -30,7 +30,9 @@ use crate::exit;
 /// print anything.
 ///
 /// CMD gets the same environment as with `leasehold run`, and is stopped in the same way if the
-/// lock is lost.
+/// lock is lost. LEASEHOLD_SCHEDULED_AT is the start of the run's period in the job's time zone,
+/// such as 2027-03-01T23:30:00+01:00, and LEASEHOLD_SCHEDULED_DATE is its date. Both stay the same
+/// for a late start or a retry, and are empty with --version. LEASEHOLD_ATTEMPT counts from 1.
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::some_help(&[exit::OF_A_COMMAND, &[exit::FAILED]].concat()))]
 #[command(group = clap::ArgGroup::new("schedule").required(true))]

@@ -2,13 +2,15 @@
 
 use std::fmt::Write as _;
 
-use leasehold_operations::json::{Party, Why};
+use leasehold::JobHealth;
+use leasehold_operations::json::{Job, Party, Why};
 use serde::Serialize;
 
 use super::inspect::{contention, human_callers, party_details, party_json, without_holder};
 use crate::args::{Common, WhyArgs};
 use crate::backend::Backend;
 use crate::config::settings::{Flags, Settings};
+use crate::exec::job::describe_pause;
 use crate::exec::waiting::describe;
 use crate::exit::{self, Outcome};
 use crate::output::{Output, STRONG, printable};
@@ -30,6 +32,7 @@ pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit
     let mut why = match &backend {
         Backend::Store(client) => {
             Why::new(&client.why(args.key.clone(), &args.among).await?, party_json, None)
+                .with_job(client.job_status(args.key.clone()).await?)
         }
         Backend::Gateway(remote) => remote.why(&args.key).await?,
     };
@@ -69,15 +72,32 @@ pub(super) fn describe_deadlock(why: &Why) -> Option<String> {
     ))
 }
 
+/// Explains a job's health, which can keep it from running even if nobody holds its key.
+fn describe_job(job: &Job) -> String {
+    if let Some(pause) = &job.pause {
+        return format!(
+            "  the job is {}\n  `leasehold resume` lifts the pause\n",
+            describe_pause(pause)
+        );
+    }
+    let mut text = format!("  {}\n", printable(job.health_reason.as_deref().unwrap_or_default()));
+    if let Some(reason) = &job.failure_reason {
+        let _ = writeln!(text, "  it failed on {}: {}", printable(&job.owner), printable(reason));
+    }
+    text
+}
+
 fn human(key: &str, store: &str, why: &Why, holders: usize) -> String {
     let (mut text, callers) = (String::new(), &why.callers_by_owner);
+    let job = why.job.as_ref().and_then(|job| Some((job, job.health?)));
     if why.links.is_empty() {
-        let _ = writeln!(
-            text,
-            "{}  {}",
-            name(key),
-            without_holder(store, why.quarantine, why.done == Some(true))
-        );
+        let state = match job {
+            Some((_, health)) if health != JobHealth::Fine && why.quarantine.is_none() => {
+                format!("{} at {}", health.as_str(), printable(store))
+            }
+            _ => without_holder(store, why.quarantine, why.done == Some(true)),
+        };
+        let _ = writeln!(text, "{}  {state}", name(key));
     }
     for link in &why.links {
         let holder = with_details(&link.holder, "for");
@@ -90,9 +110,10 @@ fn human(key: &str, store: &str, why: &Why, holders: usize) -> String {
             );
         }
     }
-    if why.links.len() > 1 && !callers.is_empty() {
+    if why.links.len() > 1 && (job.is_some() || !callers.is_empty()) {
         let _ = writeln!(text, "{}", name(key));
     }
+    text.extend(job.map(|(job, _)| describe_job(job)));
     text.push_str(&human_callers(callers));
     if holders > 1 {
         let _ = writeln!(

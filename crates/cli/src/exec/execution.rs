@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use leasehold::{ClientBuilder, ErrorKind, Key, Leader, Partition, Released, Turn};
+use leasehold_operations::RunInfo;
 use leasehold_remote::{RemoteTurn, RunEnd};
 use leasehold_system::command::{Ended, LONGEST_VARIABLE};
 use leasehold_system::signal::Signal;
@@ -308,6 +309,11 @@ impl Execution<'_> {
             CommandHold::Partition(own) => Some(("LEASEHOLD_PARTITION", own.name().to_owned())),
             _ => None,
         });
+        environment.extend(match &self.hold {
+            CommandHold::Turn(turn) => job_environment(turn.into()),
+            CommandHold::RemoteTurn(turn) => job_environment(turn.run.clone()),
+            _ => Vec::new(),
+        });
         environment.extend(otel::command_environment());
         let fences =
             holds.guards().map(|guard| (guard.key().to_string(), guard.fence().get().into()));
@@ -362,6 +368,17 @@ impl Execution<'_> {
         // If the command exited within its lease, the lock cannot have expired while it ran.
         Ok(within_lease)
     }
+}
+
+/// A version's time and date are set but empty, so that it does not inherit an enclosing job's.
+fn job_environment(run: RunInfo) -> Vec<(&'static str, String)> {
+    let time = run.scheduled_at.unwrap_or_default();
+    let date = time.split('T').next().unwrap_or_default().to_owned();
+    vec![
+        ("LEASEHOLD_ATTEMPT", run.attempt.to_string()),
+        ("LEASEHOLD_SCHEDULED_AT", time),
+        ("LEASEHOLD_SCHEDULED_DATE", date),
+    ]
 }
 
 fn outcome_of(result: SupervisionResult, held: bool, lost: u8, output: Output) -> Outcome {

@@ -117,17 +117,17 @@ pub(crate) async fn begin(
         };
         let mut undelivered = UndeliveredGrant::new(&gateway.sessions, &grant);
         undelivered.has_run = true;
-        let begun = gateway.call_store(job.begin_detached(&grant)).await?;
-        undelivered.has_run = begun.is_none();
+        let begun = gateway.call_store(job.start_detached(&grant)).await?;
+        undelivered.has_run = begun.is_ok();
         match begun {
-            None => {
+            Ok(info) => {
                 let turn = locks::granted(&grant, deadline, since)?;
                 undelivered.mark_delivered();
-                return Ok(Json(JobAnswer::turn(turn)));
+                return Ok(Json(JobAnswer::turn(turn, info)));
             }
             // Another client has run the job since the check, but it will soon be due again.
-            Some(Begin::TooSoon(_)) => {}
-            Some(settled) => {
+            Err(Begin::TooSoon(_)) => {}
+            Err(settled) => {
                 drop(undelivered);
                 return Ok(not_due(settled).await);
             }

@@ -255,7 +255,15 @@ pub(crate) fn granted(grant: &Grant, deadline: Moment, began: Moment) -> Result<
         return Err(timeout_error().into());
     }
     let (key, fence) = (grant.key().to_string(), grant.fence().map_or(0, Fence::get));
-    Ok(Granted { key, fence, token: grant.token(), left_ms, waited_ms })
+    Ok(Granted {
+        key,
+        fence,
+        token: grant.token(),
+        left_ms,
+        waited_ms,
+        attempt: None,
+        scheduled_at: None,
+    })
 }
 
 /// Parses a queue position and resolves the TTL. The TTL defaults to the position's, because the

@@ -91,7 +91,9 @@ pub(crate) async fn why(
     let callers = gateway.cache.contention().await.unwrap_or_default().callers(&key, &line);
     why.greatest_sequence = gateway.call_store(gateway.client.greatest_sequence(&key)).await?;
     why.is_done = gateway.call_store(gateway.client.is_done(&key)).await?;
-    Ok(Json(Why::new(&why, Party::shown, Some(others.are_complete)).with_callers(&callers)))
+    let job = gateway.call_store(gateway.client.job_status(key)).await?;
+    let why = Why::new(&why, Party::shown, Some(others.are_complete));
+    Ok(Json(why.with_callers(&callers).with_job(job)))
 }
 
 /// Recommend a TTL for a lock

@@ -107,7 +107,7 @@ pub(crate) async fn acquire_any(
     let respond = |claimed: &Claimed, grant: &Grant, deadline| {
         let (owner, note) = (request.owner.as_deref(), request.note.as_deref());
         gateway.sessions.log.claimed(HoldKind::Lock, &caller.name, owner, claimed, note);
-        let Granted { key, fence, token, left_ms, waited_ms } =
+        let Granted { key, fence, token, left_ms, waited_ms, .. } =
             locks::granted(grant, deadline, began)?;
         let places = places.iter().filter(|place| place.key != key).cloned().collect();
         Ok(Json(GrantedAny { key, fence, token, left_ms, waited_ms, places }).into_response())
