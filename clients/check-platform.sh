@@ -137,7 +137,7 @@ abort() {
 # Sets GATEWAY. Each client has a prefix, and so a gateway, of its own.
 start_gateway() {
     local log=$work/logs/gateway-$1 until=$((SECONDS + 120))
-    (launch "$work/bin/leasehold$exe" serve --store "$(store "$1")" --listen 127.0.0.1:0) >"$log" 2>&1 &
+    (launch "$work/bin/leasehold$exe" serve --no-auth --store "$(store "$1")" --listen 127.0.0.1:0) >"$log" 2>&1 &
     gateway=$!
     until GATEWAY=$(grep -so 'http://127\.0\.0\.1:[0-9]*' "$log"); do
         if ! kill -0 "$gateway" || ((SECONDS > until)); then cat "$log" && exit 1; fi

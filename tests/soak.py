@@ -122,7 +122,7 @@ class Soak:
         self.samples, self.breaches, self.fleets, self.tasks = [], [], 0, 0
         self.is_over = False
         self.counts = {"library": Counter(), "gateway": Counter(), "fleet": Counter()}
-        self.gateway = self.start("serve", "--listen", f"127.0.0.1:{self.port}")
+        self.gateway = self.start("serve", "--no-auth", "--listen", f"127.0.0.1:{self.port}")
         self.library = self.start("__torture-worker", "churn", TTL, rate, self.keys)
         for work in (self.listen, self.ask):
             threading.Thread(target=work, daemon=True).start()

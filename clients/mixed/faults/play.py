@@ -39,7 +39,7 @@ def main():
     store, *words = sys.argv[1:]
     log = pathlib.Path("faults-gateway.log")
     with log.open("w") as errors:
-        serve = [*TIED, PROGRAM, "serve", "--store", store, "--listen", "127.0.0.1:0"]
+        serve = [*TIED, PROGRAM, "serve", "--no-auth", "--store", store, "--listen=127.0.0.1:0"]
         gateway = subprocess.Popen(serve, stderr=errors)
     eventually(lambda: "at http://" in log.read_text(), "the gateway")
     port = int(log.read_text().split("at http://127.0.0.1:")[1].split()[0])

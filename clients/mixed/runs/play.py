@@ -239,7 +239,7 @@ def rows(table):
 
 def main():
     table, store, *words = sys.argv[1:]
-    serve = [*TIED, PROGRAM, "serve", "--store", store, "--listen", "127.0.0.1:0"]
+    serve = [*TIED, PROGRAM, "serve", "--no-auth", "--store", store, "--listen=127.0.0.1:0"]
     with open("gateway.log", "w") as log:
         gateway = subprocess.Popen(serve, stderr=log)
     said = pathlib.Path("gateway.log").read_text

@@ -18,7 +18,7 @@ export const isNative = WAY === "native";
 export class Gateway {
   async start(listen, store = STORE) {
     listen ??= `127.0.0.1:${await keptPort()}`;
-    const command = [LEASEHOLD, "serve", "--store", store, "--listen", listen];
+    const command = [LEASEHOLD, "serve", "--no-auth", "--store", store, "--listen", listen];
     const stdio = ["ignore", "ignore", "pipe"];
     this.process = spawn("setpriv", ["--pdeathsig", "KILL", ...command], { stdio });
     this.ended = once(this.process, "exit");

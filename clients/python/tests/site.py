@@ -172,7 +172,7 @@ class Gateway:
         self.start(f"127.0.0.1:{kept_port()}")
 
     def start(self, listen):
-        command = [os.environ["LEASEHOLD"], "serve", "--store", os.environ["STORE"]]
+        command = [os.environ["LEASEHOLD"], "serve", "--no-auth", "--store", os.environ["STORE"]]
         self.process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", *command, "--listen", listen],
             stderr=subprocess.PIPE,

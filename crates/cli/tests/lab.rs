@@ -38,8 +38,7 @@ pub(crate) const LEASEHOLD: &str = env!("CARGO_BIN_EXE_leasehold");
 pub(crate) const GATEWAY_VARIABLE: &str = "LEASEHOLD_TESTS_GATEWAY";
 
 /// The subcommands that use the store directly even then.
-const DIRECT: [&str; 8] =
-    ["advise", "doctor", "forget", "leader", "partitions", "serve", "slots", "watch"];
+const DIRECT: [&str; 7] = ["advise", "doctor", "leader", "partitions", "serve", "slots", "watch"];
 
 /// A store, and a directory for the files of a test. The processes that are started here are killed
 /// with the test.
@@ -235,8 +234,20 @@ impl Lab {
     }
 }
 
-/// Starts a gateway, by default on a free port. Returns it with its address.
+/// Starts a gateway, by default on a free port and without authentication, so that a test can put a
+/// relay in front of it. Returns it with its address.
 pub(crate) fn serve(
+    program: &Path,
+    folder: &Path,
+    store: &str,
+    options: &[&str],
+) -> (leasehold_testbed::Process, String) {
+    let no_auth = if options.contains(&"--tokens") { &[][..] } else { &["--no-auth"] };
+    serve_as_given(program, folder, store, &[no_auth, options].concat())
+}
+
+/// Like [`serve`], without adding `--no-auth`.
+pub(crate) fn serve_as_given(
     program: &Path,
     folder: &Path,
     store: &str,
@@ -247,7 +258,8 @@ pub(crate) fn serve(
     let fixed = ["serve", "--store", store];
     let arguments: Vec<_> = fixed.iter().chain(listen).chain(options).map(Into::into).collect();
     // The configuration of the user does not count.
-    let env = [("XDG_CONFIG_HOME".into(), folder.into())];
+    let state = ("XDG_STATE_HOME".into(), folder.join("state").into());
+    let env = [("XDG_CONFIG_HOME".into(), folder.into()), state];
     let process = leasehold_testbed::Process::start(program, &arguments, &env, &log, Output::Log);
     let address = eventually("the address", || {
         assert!(process.is_running(), "{}", process.log());

@@ -27,7 +27,7 @@ use crate::transport::tls::Tls;
 /// Settings for a gateway.
 #[derive(Debug)]
 pub struct Settings {
-    /// The accepted access tokens. Without them, the gateway only serves the local machine.
+    /// The accepted access tokens. Without them, every local caller may do everything.
     pub access: Option<Access>,
     /// The maximum number of requests waiting for locks.
     pub most_waiting: usize,

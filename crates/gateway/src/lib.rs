@@ -22,6 +22,7 @@ mod transport;
 pub use gateway::Settings;
 pub use holds::log::{HoldEvent, HoldEvents};
 pub use request::access::Access;
+pub use request::generated_token::GeneratedToken;
 pub use server::{listen, serve};
 pub use sidecar::Sidecar;
 pub use transport::tls::Tls;

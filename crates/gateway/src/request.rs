@@ -2,5 +2,6 @@
 
 pub(crate) mod access;
 pub(crate) mod admission;
+pub(crate) mod generated_token;
 pub(crate) mod input;
 mod min_version;

@@ -27,8 +27,8 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 pub async fn listen(address: SocketAddr, settings: &Settings) -> io::Result<TcpListener> {
     if settings.access.is_none() && !address.ip().to_canonical().is_loopback() {
         let detail = format!(
-            "{address} is reachable from other machines, so anyone could take and break locks. \
-             Listen on 127.0.0.1, or configure tokens"
+            "{address} is reachable from other machines, whose clients need their own tokens. \
+             Listen on 127.0.0.1, or pass --tokens"
         );
         return Err(io::Error::new(io::ErrorKind::PermissionDenied, detail));
     }

@@ -89,6 +89,17 @@ pub fn is_private(file: &std::fs::Metadata) -> bool {
     return true;
 }
 
+/// Returns whether a file belongs to this process's user. On Windows, the user's folder protects
+/// it, as for [`is_private`].
+#[must_use]
+#[cfg_attr(windows, expect(unused_variables))]
+pub fn is_own(file: &std::fs::Metadata) -> bool {
+    #[cfg(unix)]
+    return std::os::unix::fs::MetadataExt::uid(file) == rustix::process::geteuid().as_raw();
+    #[cfg(windows)]
+    return true;
+}
+
 fn absolute(variable: &'static str, environment: Environment<'_>) -> Option<PathBuf> {
     environment(variable).map(PathBuf::from).filter(|path| path.is_absolute())
 }

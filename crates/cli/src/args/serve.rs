@@ -19,7 +19,8 @@ use crate::duration;
 /// guide and GET /openapi.json for the API. The dashboard is at / and Prometheus metrics are at
 /// /metrics.
 ///
-/// Without --tokens, the gateway only serves this machine. Always use --tokens behind a proxy.
+/// Without --tokens, the gateway only listens on this machine, and generates an access token with
+/// all permissions in a private file. Your own leasehold clients find that token by themselves.
 /// Tokens sent over a network need TLS: pass --tls-cert and --tls-key, or terminate TLS in a proxy.
 /// The TLS files are reloaded when they change.
 ///
@@ -29,12 +30,13 @@ use crate::duration;
 ///   sha256 = "…"      # printf %s "$TOKEN" | sha256sum; make a token with: openssl rand -hex 32
 ///   allow = [{ prefix = "billing/", verbs = ["acquire", "read", "limit"] }]
 /// `verbs` lists the permissions: acquire (take, renew and release locks, lead, run jobs), read,
-/// break and limit. A scope without a prefix applies to all keys.
+/// break (all operator actions) and limit. A scope without a prefix applies to all keys.
 ///
 /// TERM or Ctrl-C shuts the gateway down. Waiting requests are told to retry at another gateway,
 /// and no locks are released.
 #[derive(Debug, Group)]
 #[command(verbatim_doc_comment)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct ServeArgs {
     /// The IP address and port, such as 127.0.0.1:7600. Port 0 picks a free port
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7600", value_parser = address)]
@@ -42,6 +44,13 @@ pub(crate) struct ServeArgs {
     /// A file that lists the accepted tokens and their permissions
     #[arg(long, value_name = "FILE")]
     pub(crate) tokens: Option<PathBuf>,
+    /// Accept requests without a token. Every local user, and anyone who can reach a proxy in front
+    /// of the gateway, can then read results and break locks
+    #[arg(long, conflicts_with = "tokens")]
+    pub(crate) no_auth: bool,
+    /// Only print the token that your gateway at --listen has generated
+    #[arg(long, conflicts_with_all = ["tokens", "no_auth", "probe"])]
+    pub(crate) print_token: bool,
     /// Serve HTTPS with this PEM certificate file, with any intermediate CAs after the certificate
     /// [env: LEASEHOLD_TLS_CERT]
     #[arg(long, value_name = "FILE")]

@@ -1,12 +1,12 @@
 //! `leasehold serve`: runs the HTTP gateway.
 
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, IsTerminal as _};
 use std::net::SocketAddr;
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
-use leasehold_gateway::{Access, HoldEvents, Tls};
+use leasehold_gateway::{Access, GeneratedToken, HoldEvents, Tls};
 use leasehold_system::process::allow_many_files;
 use leasehold_system::service;
 use leasehold_system::signal::Signal;
@@ -26,6 +26,11 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     if args.probe {
         return probe(args.listen);
     }
+    if args.print_token {
+        let token = GeneratedToken::locate(args.listen).and_then(|file| file.read());
+        output.print(&format!("{}\n", token.map_err(misconfigured)?))?;
+        return Ok(Outcome::OK);
+    }
     let tls = [&args.tls_cert, &args.tls_key, &args.tls_client_ca].map(Clone::clone);
     let no_history = args.no_history;
     let flags = Flags { ttl: args.ttl, demand: args.demand, no_history, tls, ..Flags::default() };
@@ -34,8 +39,8 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
         client.detached(true).demand(settings.demanded()).metric_keys(&args.metric_key)
     })?;
     let access = args.tokens.as_deref().map(Access::open).transpose();
-    let gateway = leasehold_gateway::Settings {
-        access: access.map_err(|error| Failure::new(exit::CONFIG, error))?,
+    let mut gateway = leasehold_gateway::Settings {
+        access: access.map_err(misconfigured)?,
         most_waiting: args.max_waiting,
         most_waiting_each: args.max_waiting_each,
         longest_wait: args.longest_wait,
@@ -63,6 +68,13 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
         Failure::new(code, format!("cannot listen on {}: {error}{advice}", args.listen))
     })?;
     let address = listener.local_addr()?;
+    let needs_token = gateway.access.is_none() && !args.no_auth;
+    let generated = needs_token.then(|| GeneratedToken::locate(address));
+    let generated = generated.transpose().map_err(misconfigured)?;
+    if let Some(file) = &generated {
+        file.create().map_err(misconfigured)?;
+        gateway.access = Some(Access::generated(file.clone()).map_err(misconfigured)?);
+    }
     if gateway.tls.is_none() && !address.ip().to_canonical().is_loopback() {
         output.warn(
             "tokens are sent over the network unencrypted. Pass --tls-cert and --tls-key, unless \
@@ -71,6 +83,14 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     }
     let scheme = if gateway.tls.is_some() { "https" } else { "http" };
     output.note(format_args!("serving {} at {scheme}://{address}", client.store()));
+    if let Some(file) = &generated {
+        output.note(format_args!("the access token is in {}", file.path().display()));
+        // Anything but a terminal may be a log.
+        if io::stderr().is_terminal() {
+            let token = file.read().map_err(misconfigured)?;
+            output.note(format_args!("dashboard: {scheme}://{address}/#token={token}"));
+        }
+    }
     if option_env!("LEASEHOLD_QUICK_BUILD").is_some() {
         output.warn(
             "./leasehold is an unoptimized build and handles about a third as many requests as a \
@@ -94,6 +114,10 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     Ok(Outcome::OK)
 }
 
+fn misconfigured(message: String) -> Failure {
+    Failure::new(exit::CONFIG, message)
+}
+
 fn open_tls(settings: &Settings) -> Result<Option<Tls>, Failure> {
     let [Some(cert), Some(key), client_ca] = &settings.tls else {
         let Some(given) = settings.tls.iter().flatten().next() else { return Ok(None) };
@@ -106,7 +130,7 @@ fn open_tls(settings: &Settings) -> Result<Option<Tls>, Failure> {
     };
     let client_ca = client_ca.as_ref().map(|path| path.value.as_path());
     let tls = Tls::open(&cert.value, &key.value, client_ca);
-    tls.map(Some).map_err(|error| Failure::new(exit::CONFIG, error))
+    tls.map(Some).map_err(misconfigured)
 }
 
 /// Prints events on a separate thread, because stdout may block. The returned channel receives a

@@ -36,7 +36,7 @@ fn every_path_of_the_interface_wants_a_token() {
     let api = gateway.get("/openapi.json").body;
     assert_eq!((&api["openapi"], &api["security"]), (&json!("3.1.0"), &json!([{ "token": [] }])));
     let paths = api["paths"].as_object().unwrap();
-    assert_eq!(paths.len(), 38, "{:?}", paths.keys());
+    assert_eq!(paths.len(), 39, "{:?}", paths.keys());
     for (path, methods) in paths {
         for method in methods.as_object().unwrap().keys().filter(|name| *name != "parameters") {
             let path = path.replace("{key}", "k").replace("{store}", "s");
@@ -138,7 +138,7 @@ fn a_changed_file_counts_and_a_broken_one_does_not() {
 }
 
 #[test]
-fn without_tokens_another_name_of_this_machine_is_refused() {
+fn no_auth_rejects_another_name_of_this_machine() {
     let lab = Lab::new();
     let gateway = lab.gateway(&[]);
     let host = gateway.address.replace("127.0.0.1", "evil.example");

@@ -208,6 +208,23 @@ const walks = {
     assert.deepEqual(errorsOf(browser), []);
   },
 
+  async "the link with the token is opened"(browser) {
+    const file = `${process.env.HOME}/state/leasehold/tokens/${address.replace(":", "-")}`;
+    const link = `${home}#token=${fs.readFileSync(file, "utf8").trim()}`;
+    const asked = "document.getElementById('token').open";
+    const opens = async () => {
+      await browser.go(link);
+      await browser.until(`${text(".counts")}.includes("key in use") && !${asked}`);
+      assert.equal(await browser.evaluate("location.href"), `${home}#/`);
+    };
+    await opens();
+    // The link also works in a tab that is already asking for the token.
+    await browser.evaluate("sessionStorage.clear()");
+    await browser.reload();
+    await browser.until(asked);
+    await opens();
+  },
+
   /** With the keyboard only. */
   async "a token is asked for and a key is found"(browser) {
     await browser.go(locks);

@@ -123,6 +123,14 @@ fn the_page_of_a_key_shows_the_deadlock_and_the_advice() {
 }
 
 #[test]
+fn the_printed_link_opens_the_dashboard() {
+    let lab = Lab::new();
+    let gateway = lab.gateway_with_token(&[]);
+    gateway.take("k", 600_000);
+    succeeds(walk(&lab, &gateway, "the link with the token is opened"));
+}
+
+#[test]
 fn the_dashboard_asks_for_a_token_and_keeps_to_its_scope() {
     let lab = Lab::new();
     let tokens = [

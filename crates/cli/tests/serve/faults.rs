@@ -194,6 +194,7 @@ fn a_gateway_that_cannot_listen_says_why() {
         let done = lab.run(&["serve", "--listen", open]);
         assert_eq!(done.code, Some(64), "{done:?}");
         assert!(done.stderr.contains("127.0.0.1") && done.stderr.contains("tokens"), "{done:?}");
+        assert_eq!(lab.run(&["serve", "--no-auth", "--listen", open]).code, Some(64));
     }
     let taken = lab.gateway(&[]);
     let done = lab.run(&["serve", "--listen", &taken.address]);

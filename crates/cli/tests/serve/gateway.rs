@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use ureq::http::Response;
 use ureq::{Agent, Body};
 
-use crate::lab::{LEASEHOLD, Lab, PATIENCE, eventually, serve};
+use crate::lab::{LEASEHOLD, Lab, PATIENCE, eventually, serve, serve_as_given};
 use crate::serve::description;
 
 /// Runs a test over the embedded store, and over a Redis server.
@@ -26,6 +26,15 @@ impl Lab {
         let (process, address) =
             serve(LEASEHOLD.as_ref(), &self.path(""), self.direct_store(), options);
         Gateway { process, address, token: None }
+    }
+
+    /// Starts a gateway that generates its token, and sends that token with each request.
+    pub(crate) fn gateway_with_token(&self, options: &[&str]) -> Gateway {
+        let (process, address) =
+            serve_as_given(LEASEHOLD.as_ref(), &self.path(""), self.direct_store(), options);
+        let printed = self.run(&["serve", "--print-token", "--listen", &address]);
+        assert_eq!(printed.code, Some(0), "{printed:?}");
+        Gateway { process, address, token: Some(printed.stdout.trim().to_owned()) }
     }
 }
 

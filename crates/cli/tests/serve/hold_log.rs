@@ -76,7 +76,7 @@ fn the_lines_of_two_gateways_name_the_same_hold() {
 #[test]
 fn a_reader_that_stands_still_holds_up_no_request() {
     let lab = Lab::new();
-    let mut serve = lab.leasehold(&["serve", "--listen=127.0.0.1:0", "--log-holds"]);
+    let mut serve = lab.leasehold(&["serve", "--no-auth", "--listen=127.0.0.1:0", "--log-holds"]);
     let mut process = serve.spawn().unwrap();
     let said = BufReader::new(process.stderr.take().unwrap()).lines().next().unwrap().unwrap();
     let post = |path: &str, body: Value| {

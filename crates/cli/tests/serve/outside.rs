@@ -135,7 +135,7 @@ fn the_manual_shows_what_happens() {
     let page = std::fs::read_to_string(Path::new(REPOSITORY).join("docs/http.md")).unwrap();
     let lab = Lab::new();
     // Nobody renews the holds of the page.
-    let gateway = lab.gateway(&["--ttl", "10m"]);
+    let gateway = lab.gateway_with_token(&["--ttl", "10m"]);
     let commands = commands(&page);
     assert!(commands.len() > 5, "{commands:?}");
     let mark = "\u{1e}";
@@ -143,7 +143,10 @@ fn the_manual_shows_what_happens() {
     let script = lines.join(&format!("\nprintf '{mark}'\n"));
     let script = script.replace("127.0.0.1:7600", &gateway.address);
     let script = script.replace("--max-time 2", "--max-time 5");
-    let done = Command::new("sh").args(["-c", &script]).env("no_proxy", "*").output().unwrap();
+    let print_token = format!("'{LEASEHOLD}' serve --listen {} --print-token", gateway.address);
+    let script = script.replace("leasehold serve --print-token", &print_token);
+    let mut shell = Command::new("sh");
+    let done = lab.prepare(shell.args(["-c", &script])).env("no_proxy", "*").output().unwrap();
     let said = String::from_utf8(done.stdout).unwrap().replace(&gateway.address, "127.0.0.1:7600");
     let said: Vec<_> = said.split(mark).collect();
     for ((command, expected), said) in commands.iter().zip(said) {

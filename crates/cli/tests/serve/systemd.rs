@@ -67,3 +67,16 @@ fn the_units_are_valid() {
     let said = Command::new("systemd-analyze").args(judging).arg(path).output().unwrap();
     assert!(said.status.success(), "{}", String::from_utf8_lossy(&said.stdout));
 }
+
+/// The unit's comment tells the administrator where to read the token.
+#[test]
+fn the_unit_names_the_file_of_its_token() {
+    let unit = include_str!("../../../../tools/package/leasehold.service");
+    let after = |start: &str| unit.split_once(start).unwrap().1.split(['\n', ')']).next().unwrap();
+    let (lab, port) = (Lab::new(), leasehold_testbed::Port::take());
+    let state = lab.path(after("Environment=XDG_STATE_HOME=%S/"));
+    let mut serve = lab.leasehold(&["serve", &format!("--listen=127.0.0.1:{}", port.number())]);
+    let _gateway = Process::of(serve.env("XDG_STATE_HOME", state).env_remove("HOME"));
+    let file = after("sudo cat /var/lib/").replace("7600", &port.number().to_string());
+    assert_eq!(lab.wait_for(&file).len(), 64);
+}

@@ -86,7 +86,17 @@ async function look() {
   timer = setTimeout(look, Math.max(asked.page.every, rest));
 }
 
+/** Takes the token from the link that `leasehold serve` prints, and removes it from the address. */
+function takeLinkedToken() {
+  const token = /^#token=([\w-]+)$/.exec(location.hash)?.[1];
+  if (token === undefined) return;
+  keepToken(token);
+  history.replaceState(null, "", "#/");
+  document.getElementById("token").close();
+}
+
 function go() {
+  takeLinkedToken();
   const before = open;
   open = opened();
   const isSame = before.page === open.page && before.argument === open.argument;

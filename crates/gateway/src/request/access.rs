@@ -19,6 +19,7 @@ use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 use toml::Spanned;
 
+use super::generated_token::GeneratedToken;
 use crate::problem::{Kind, Problem};
 
 const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
@@ -29,13 +30,49 @@ const MAX_GAPS: usize = 5;
 /// changes.
 #[derive(Debug)]
 pub struct Access {
-    path: PathBuf,
+    source: Source,
     file: RwLock<TokenFile>,
 }
 
 #[derive(Debug)]
+enum Source {
+    /// The `--tokens` file.
+    Configured(PathBuf),
+    Generated(GeneratedToken),
+}
+
+impl Source {
+    fn read(&self) -> Result<TokenFile, String> {
+        match self {
+            Self::Configured(path) => TokenFile::read(path),
+            Self::Generated(generated) => generated.read().map(|it| TokenFile::of_generated(&it)),
+        }
+    }
+
+    /// Tells a caller with a missing or unknown token what to send.
+    fn advice(&self, has_token: bool) -> String {
+        match self {
+            Self::Configured(_) if has_token => {
+                "unknown token. Send a token whose hash is in this gateway's `--tokens` file".into()
+            }
+            Self::Configured(_) => "missing token. Send one as `Authorization: Bearer TOKEN`, or \
+                                    set LEASEHOLD_ACCESS_TOKEN for a leasehold client"
+                .into(),
+            Self::Generated(generated) => format!(
+                "{} token. This gateway's token is in {} on its machine. Send it as \
+                 `Authorization: Bearer TOKEN`, or set LEASEHOLD_ACCESS_TOKEN to it for a \
+                 leasehold client",
+                if has_token { "unknown" } else { "missing" },
+                generated.path().display()
+            ),
+        }
+    }
+}
+
+#[derive(Debug)]
 struct TokenFile {
-    text: String,
+    /// The hash of the file's contents, to detect changes.
+    digest: Hash,
     tokens: Vec<Arc<Token>>,
 }
 
@@ -49,7 +86,7 @@ struct Contents {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Token {
-    /// The owner's name, which other users can see.
+    /// The owner's name, which other users can see. If it is empty, the caller's address is used.
     name: String,
     sha256: Spanned<Hash>,
     allow: Vec<Scope>,
@@ -78,15 +115,21 @@ pub(crate) enum Verb {
     Acquire,
     /// See who holds a lock and who waits for it.
     Read,
-    /// Break another client's hold. Pause and resume jobs.
+    /// Break another client's hold, and every other operator action, such as pausing a job.
     Break,
     /// Take permits from a rate limit.
     Limit,
 }
 
-#[derive(Deserialize)]
+#[derive(PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 struct Hash([u8; 32]);
+
+impl Hash {
+    fn of(text: &str) -> Self {
+        Self(Sha256::digest(text).into())
+    }
+}
 
 impl TryFrom<String> for Hash {
     type Error = &'static str;
@@ -121,8 +164,20 @@ impl Access {
     ///
     /// Returns a message that locates the problem if the file is unreadable or invalid.
     pub fn open(path: &Path) -> Result<Self, String> {
-        let file = TokenFile::read(path)?;
-        Ok(Self { path: path.to_owned(), file: RwLock::new(file) })
+        Self::load(Source::Configured(path.to_owned()))
+    }
+
+    /// Accepts only the generated token, which has all permissions.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`GeneratedToken::read`].
+    pub fn generated(token: GeneratedToken) -> Result<Self, String> {
+        Self::load(Source::Generated(token))
+    }
+
+    fn load(source: Source) -> Result<Self, String> {
+        Ok(Self { file: RwLock::new(source.read()?), source })
     }
 
     /// Keeps the current tokens and logs a warning if the file is unusable. Never returns.
@@ -130,10 +185,10 @@ impl Access {
         let mut last_failure = None;
         loop {
             tokio::time::sleep(RELOAD_INTERVAL).await;
-            let failure = match TokenFile::read(&self.path) {
+            let failure = match self.source.read() {
                 Ok(file) => {
                     let mut current = self.file.write();
-                    if file.text != current.text {
+                    if file.digest != current.digest {
                         tracing::warn!(tokens = file.tokens.len(), "reloaded the tokens");
                         *current = file;
                     }
@@ -163,6 +218,16 @@ impl Access {
 }
 
 impl TokenFile {
+    fn of_generated(token: &str) -> Self {
+        let verbs = vec![Verb::Acquire, Verb::Read, Verb::Break, Verb::Limit];
+        let entry = Token {
+            name: String::new(),
+            sha256: Spanned::new(0..0, Hash::of(token)),
+            allow: vec![Scope { prefix: String::new(), verbs }],
+        };
+        Self { digest: Hash::of(token), tokens: vec![Arc::new(entry)] }
+    }
+
     fn read(path: &Path) -> Result<Self, String> {
         let text = leasehold::internal::input::read_file(path)
             .map_err(|error| format!("{}: cannot read the tokens: {error}", shown(path)))?;
@@ -194,7 +259,7 @@ impl TokenFile {
                 ));
             }
         }
-        Ok(Self { text, tokens: token.into_iter().map(Arc::new).collect() })
+        Ok(Self { digest: Hash::of(&text), tokens: token.into_iter().map(Arc::new).collect() })
     }
 }
 
@@ -210,7 +275,7 @@ fn without_values(message: &str) -> String {
 }
 
 pub(crate) struct Caller {
-    /// The token's name or, without authentication, the IP address.
+    /// The token's name or, without a `--tokens` file, the IP address.
     pub(crate) name: String,
     token: Option<Arc<Token>>,
 }
@@ -308,15 +373,10 @@ impl Caller {
         let Some(token) = token.and_then(|token| access.find_token(token)) else {
             // Logged as info, because anyone could flood the log with warnings.
             tracing::info!(%address, "rejected a request without a valid token");
-            let detail = match token {
-                Some(_) => {
-                    "unknown token. Send a token whose hash is in this gateway's `--tokens` file"
-                }
-                None => "missing token. Send one as `Authorization: Bearer TOKEN`",
-            };
-            return Err(Problem::new(Kind::Unauthenticated, detail));
+            return Err(Problem::new(Kind::Unauthenticated, access.source.advice(token.is_some())));
         };
-        Ok(Self { name: token.name.clone(), token: Some(token) })
+        let name = if token.name.is_empty() { address } else { token.name.clone() };
+        Ok(Self { name, token: Some(token) })
     }
 }
 
@@ -333,7 +393,7 @@ fn check_host(headers: &HeaderMap) -> Result<(), Problem> {
         return Ok(());
     }
     let detail = "this gateway has no authentication, so it only accepts requests to `localhost` \
-                  or a loopback address. Start it with --tokens to use another host name";
+                  or a loopback address. Start it without --no-auth to use another host name";
     Err(Problem::new(Kind::Forbidden, detail))
 }
 

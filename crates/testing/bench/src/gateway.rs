@@ -20,7 +20,8 @@ pub(crate) struct Gateway(Child, Port);
 impl Gateway {
     pub(crate) fn start(store: &str) -> Self {
         let (port, mut serve) = (Port::take(), Command::new(built("leasehold")));
-        serve.args(["--quiet", "serve", "--listen", &format!("127.0.0.1:{}", port.number())]);
+        serve.args(["--quiet", "serve", "--no-auth"]);
+        serve.arg(format!("--listen=127.0.0.1:{}", port.number()));
         Self(serve.env("LEASEHOLD_STORE", store).kill_on_drop(true).spawn().unwrap(), port)
     }
 

@@ -73,6 +73,7 @@ impl Lab {
         program.args(line.split(' ').map(word)).current_dir(&self.0);
         program.env("LEASEHOLD_STORE", &self.1);
         program.env("LEASEHOLD_CONFIG", self.path("config.toml"));
+        program.env(leasehold_system::folders::STATE_VARIABLE, self.path("state"));
         program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         program
     }
@@ -369,6 +370,8 @@ fn the_gateway_answers() {
     write!(stream, "GET /v1/locks HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n")
         .unwrap();
     stream.read_to_string(&mut answer).unwrap();
-    assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
+    assert!(answer.starts_with("HTTP/1.1 401"), "{answer}");
+    // The CLI finds the gateway's generated token.
+    lab.run(&format!("ls --store http://{address}"), 0);
     lab.run(&format!("serve --listen {address}"), 69);
 }

@@ -74,6 +74,7 @@ pub(super) fn start(launch: Launch) -> Started {
     env.push(("NO_PROXY".into(), Some("*".into())));
     let program = launch.command.get_program().to_owned();
     let (child, reader, gateway) = gateway::serve(launch);
+    env.push(("LEASEHOLD_ACCESS_TOKEN".into(), Some(gateway.access_token.clone().into())));
     let slow_relay = Relay::start(Route { latency: JOB_LATENCY, ..gateway.route.clone() });
     let (claims, commands) = Default::default();
     let frontend = Arc::new(Cli { gateway, slow_relay, program, env, claims, commands });

@@ -9,6 +9,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use leasehold::{Moment, Released, Timing, clock};
 use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+use tempfile::NamedTempFile;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 use tokio::process::Child;
@@ -20,6 +22,7 @@ use super::{
     Call, Claim, Claimed, Frontend, Launch, Lease, Outcome, Problem, Purpose, Started, duration,
     flag, millis, released, spawn,
 };
+use crate::fixtures::random_bytes;
 
 /// The default of `--longest-wait`.
 const MAX_WAIT: Duration = Duration::from_secs(50);
@@ -28,6 +31,20 @@ pub(super) struct Gateway {
     owner: String,
     pub(super) route: Route,
     pub(super) relay: Relay,
+    /// Keeps other local users away from the store.
+    pub(super) access_token: String,
+    _token_file: NamedTempFile,
+}
+
+/// Returns a random access token, and a `--tokens` file that permits it everything.
+fn grant_access() -> (String, NamedTempFile) {
+    let token = format!("{:032x}", u128::from_be_bytes(random_bytes()));
+    let hash = <[u8; 32]>::from(Sha256::digest(&token)).map(|byte| format!("{byte:02x}")).concat();
+    let allow = r#"[{ verbs = ["acquire", "read", "break", "limit"] }]"#;
+    let text = format!("[[token]]\nname = \"torture\"\nsha256 = \"{hash}\"\nallow = {allow}\n");
+    let file = NamedTempFile::new().expect("the temporary directory is writable");
+    std::fs::write(&file, text).expect("the temporary directory has room");
+    (token, file)
 }
 
 pub(super) fn start(launch: Launch) -> Started {
@@ -39,6 +56,8 @@ pub(super) fn serve(
     Launch { mut command, store, owner, seed, log, .. }: Launch,
 ) -> (Child, JoinHandle<()>, Arc<Gateway>) {
     command.args(["serve", "--listen", "127.0.0.1:0", "--no-history"]);
+    let (access_token, token_file) = grant_access();
+    command.arg("--tokens").arg(token_file.path());
     // Other users could read a password on the command line.
     command.env("LEASEHOLD_STORE", store);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
@@ -55,16 +74,19 @@ pub(super) fn serve(
     // Simulate a gateway clock that is up to a tenth slow or fast, which the drift margin covers.
     let rate = 90 + 10 * (seed % 3);
     let route = Route { gateway: port, rate, latency: Duration::ZERO };
-    (child, reader, Arc::new(Gateway { owner, relay: Relay::start(route.clone()), route }))
+    let relay = Relay::start(route.clone());
+    let gateway = Gateway { owner, route, relay, access_token, _token_file: token_file };
+    (child, reader, Arc::new(gateway))
 }
 
 impl Gateway {
     /// Uses a new connection for each request, because closing it is how a client cancels.
     async fn exchange(&self, path: &str, body: &str) -> std::io::Result<String> {
-        let port = self.relay.port;
+        let (port, token) = (self.relay.port, &self.access_token);
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?;
         let request = format!(
             "POST {path} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nConnection: close\r\n\
+             Authorization: Bearer {token}\r\n\
              Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
             body.len()
         );
