@@ -7,7 +7,8 @@ use std::time::Duration;
 use leasehold::internal::RECORDING_STARTED;
 use leasehold::internal::WaitGraph;
 use leasehold::{
-    Client, ClientBuilder, ErrorKind, Grant, Key, Line, LineHead, Moment, Party, PauseEnd, Result,
+    Client, ClientBuilder, ErrorKind, Forgotten, Grant, Key, Line, LineHead, Moment, Party,
+    PauseEnd, Result,
 };
 use leasehold_operations::json::{History, Incidents, Pause};
 use leasehold_operations::{Ended, process_environment};
@@ -268,6 +269,15 @@ impl Backend {
                 .await?
                 .is_some()),
             Self::Gateway(remote) => remote.resume(key).await,
+        }
+    }
+
+    pub(crate) async fn forget(&self, key: &Key, reason: &str) -> Result<Forgotten> {
+        match self {
+            Self::Store(client) => {
+                client.on_behalf_of(&operator(client), reason).forget(key.clone()).await
+            }
+            Self::Gateway(remote) => remote.forget(key, reason).await,
         }
     }
 

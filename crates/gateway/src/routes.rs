@@ -3,6 +3,7 @@
 mod dapr;
 mod elections;
 mod events;
+mod forget;
 mod freezes;
 mod history;
 mod idempotency;
@@ -66,6 +67,7 @@ fn documented_routes() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(operator::why))
         .routes(routes!(operator::advise))
         .routes(routes!(operator::r#break))
+        .routes(routes!(forget::forget))
         .routes(routes!(overview::overview))
         .routes(routes!(lines::health))
         .routes(routes!(events::watch))
@@ -97,7 +99,7 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
     problem::describe(&mut api);
     let bearer = SecurityScheme::Http(HttpBuilder::new().scheme(HttpAuthScheme::Bearer).build());
     api.components.get_or_insert_default().add_security_scheme("token", bearer);
-    // A gateway without tokens also accepts unauthenticated requests.
+    // A gateway with `--no-auth` also accepts unauthenticated requests.
     let no_token = gateway.settings.access.is_none().then(SecurityRequirement::default);
     let token = SecurityRequirement::new("token", [""; 0]);
     api.security = Some([token].into_iter().chain(no_token).collect());

@@ -4,7 +4,8 @@
 use std::time::Duration;
 
 use leasehold::{
-    Error, ErrorKind, Fence, Key, Line, LineHead, Moment, Party, PauseEnd, Result, clock,
+    Ahead, Error, ErrorKind, Fence, Forgotten, Key, Line, LineHead, Moment, Party, PauseEnd,
+    Result, clock,
 };
 use leasehold_operations::json::{self as json, History, Incidents, Pause, Why, millis};
 use leasehold_operations::{Ended, Kind};
@@ -239,6 +240,27 @@ impl Remote {
     pub async fn resume(&self, key: &Key) -> Result<bool> {
         let call = Call::for_key("resume the job", "jobs/KEY/resume", key).post(json!({}));
         Ok(self.get::<PauseChange>(call).await?.pause.is_some())
+    }
+
+    /// Deletes the key's stored state, unless the key is held.
+    pub async fn forget(&self, key: &Key, reason: &str) -> Result<Forgotten> {
+        #[derive(Deserialize)]
+        struct ForgottenKey {
+            had_state: bool,
+        }
+        let body = json!({ "reason": reason });
+        let mut call = Call::for_key("forget", "locks/KEY/forget", key).post(body);
+        // A second attempt could delete the record of work that was done after the first one.
+        call.is_repeatable = false;
+        match self.shared.gateways.send::<ForgottenKey>(&call).await {
+            Ok(reply) if reply.body.had_state => Ok(Forgotten::Done),
+            Ok(_) => Ok(Forgotten::Nothing),
+            Err(fault) if fault.problem.has_kind(Kind::Held) => {
+                let holder = fault.problem.holder.map(json::Party::read);
+                Ok(Forgotten::Held(Ahead::new(None, holder, false)))
+            }
+            Err(fault) => Err(fault.error),
+        }
     }
 
     pub async fn retry(&self, key: &Key, reason: &str, version: Option<&str>) -> Result<Retry> {

@@ -2,6 +2,7 @@
 
 mod again;
 mod faults;
+mod forget;
 mod generated_token;
 mod nginx;
 mod output;

@@ -92,7 +92,7 @@ fn what_needs_the_store_fails_before_any_request() {
     let lab = Lab::new();
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let unsupported: [&[&str]; 14] = [
+    let unsupported: [&[&str]; 13] = [
         &["run", "k", "--demand=line", "--", "true"],
         &["acquire", "k", "--ttl=30s", "--no-history"],
         &["once", "k", "--version=1", "--note=n", "--", "true"],
@@ -101,7 +101,6 @@ fn what_needs_the_store_fails_before_any_request() {
         &["why", "k", "--among=k"],
         &["history", "--set-budget=1MiB"],
         &["partitions", "k", "--count=2", "--", "true"],
-        &["forget", "k"],
         &["slots", "k"],
         &["watch", "k"],
         &["doctor"],

@@ -12,7 +12,7 @@ const UNKNOWN_FIELD: &str = "invalid request body: expected one of `ttl_ms`, `wa
                              column 14. See /openapi.json for its fields";
 
 /// Each command would print `ran`, or change something.
-const COMMANDS: [&str; 12] = [
+const COMMANDS: [&str; 13] = [
     "run k -- echo ran",
     "run a --and b --wait 60s -- echo ran",
     "run --any a,b -- echo ran",
@@ -25,6 +25,7 @@ const COMMANDS: [&str; 12] = [
     "unfreeze k",
     "pause job --reason repairs",
     "retry job",
+    "forget job",
 ];
 
 /// Returns the request line and the body.

@@ -3,18 +3,17 @@
 use leasehold::{Forgotten, Note};
 
 use crate::args::{Common, ForgetArgs};
-use crate::backend::{Backend, operator};
-use crate::commands::plain_client;
+use crate::commands::plain_backend;
 use crate::exec::waiting::describe;
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 
 pub(crate) async fn forget(args: &ForgetArgs, common: &Common, output: Output) -> exit::Result {
-    let client = plain_client(common)?;
+    let backend = plain_backend(common)?;
     let key = args.key.as_str();
     let reason = args.reason.as_ref().map_or("", Note::as_str);
-    let forgotten = client.on_behalf_of(&operator(&client), reason).forget(args.key.clone()).await;
-    Backend::Store(client).close().await;
+    let forgotten = backend.forget(&args.key, reason).await;
+    backend.close().await;
     match forgotten? {
         Forgotten::Held(ahead) => {
             let by = ahead.holder.as_ref().map_or_else(|| "another client".to_owned(), describe);
