@@ -500,7 +500,14 @@ fn a_trigger_is_skipped_after_a_failure_but_not_after_a_stop() {
     pipe.ask(json!({ "op": "end", "hold": failed, "ok": false }));
     let answer = pipe.ask(trigger(3));
     assert_eq!(answer["value"]["action"], "skip", "{answer}");
+    assert_eq!(answer["value"]["reason"], "failed");
     assert_eq!(pipe.ask(json!({ "op": "jobs" }))["value"][0]["health"], "failed");
+    assert_eq!(pipe.ask(json!({ "op": "retry", "key": "k" }))["value"]["is_allowed"], true);
+    // A schedule that cannot be read does not keep a trigger from running.
+    let mut request = trigger(4);
+    request["cron"] = "H H * * *".into();
+    let retried = pipe.hold(request);
+    pipe.ask(json!({ "op": "end", "hold": retried, "ok": false }));
     pipe.hold(begin("v1"));
 }
 

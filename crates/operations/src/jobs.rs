@@ -98,6 +98,14 @@ impl JobRequest {
         }
     }
 
+    /// The times of the caller's scheduler. They only affect alarms, so a task still runs if its
+    /// scheduler accepts an expression that leasehold does not.
+    fn trigger_schedule(&self) -> Option<Schedule> {
+        let has_times = self.trigger && (self.every_ms.is_some() || self.cron.is_some());
+        let warn = |error: &Error| tracing::warn!(%error, "a missing trigger will raise no alarm");
+        has_times.then(|| self.schedule_with(None))?.inspect_err(warn).ok()
+    }
+
     /// Builds the job, with the TTL and owner of `client`. The time that the caller has already
     /// `waited` is added to `no_later_than_ms`, so waiting cannot make it miss the period.
     pub fn job(
@@ -116,8 +124,7 @@ impl JobRequest {
         let job = alarm_after.into_iter().fold(job, leasehold::Job::alarm_after);
         let job = if self.migration { job.purpose(Purpose::Migration) } else { job };
         let job = if self.trigger { job.purpose(Purpose::Periodic) } else { job };
-        let has_times = self.trigger && (self.every_ms.is_some() || self.cron.is_some());
-        let job = if has_times { job.triggered_by(self.schedule_with(None)?) } else { job };
+        let job = self.trigger_schedule().into_iter().fold(job, leasehold::Job::triggered_by);
         Ok(late.into_iter().fold(job, leasehold::Job::no_later_than))
     }
 }

@@ -34,6 +34,16 @@ impl Job {
                     "is not done yet, because another client is running it or holds its key";
                 (Reason::Running, detail.to_owned())
             }
+            // Only a trigger waits for `at_least` after a failure, and a later trigger runs again.
+            Begin::TooSoon(run) if run.ok == Some(false) => {
+                let (when, owner) = (utc(run.ended.unwrap_or(run.started)), shown(&run.owner));
+                let detail = format!(
+                    "failed at {when} on {owner}, and is skipped until {} after that run started. \
+                     To let it run sooner, use `leasehold retry KEY`",
+                    exact(self.policy.at_least)
+                );
+                return Some(NoTurn { reason: Reason::Failed, error: None, detail });
+            }
             Begin::TooSoon(_) => {
                 let at_least = exact(self.policy.at_least);
                 let detail = format!(
