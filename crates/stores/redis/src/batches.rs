@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use leasehold_core::{Claim, Key, Record};
 use leasehold_store::batch::{BatchAnswers, Batches};
 use leasehold_store::error::ErrorKind;
+use parking_lot::Mutex;
 
 use super::arg_buffer::ArgBuffer;
 use super::confirm::Confirm;
@@ -24,9 +25,9 @@ const MAX_BATCH_SIZE: usize = 16;
 const LEAVE_KINDS: &[&str] = &["meta"];
 const SEAL_KINDS: &[&str] = &["meta", "version", "record"];
 
-/// A claim with its session, the number that names its tombstone (`late.rs`), and whether to reject
-/// it if its key has a record.
-type EnteringClaim = (SessionTerms, Claim, u64, bool);
+/// A claim with its session, its tombstone (`late.rs`), and whether to reject it if its key has a
+/// record.
+type EnteringClaim = (SessionTerms, Claim, Arc<str>, bool);
 
 /// A hold's key, and its argument for `leave_alone.lua`.
 type LeavingClaim = (Key, String);
@@ -40,6 +41,8 @@ pub(super) struct RedisBatches {
     servers: Arc<Servers>,
     /// Whether the server is a cluster or a cluster proxy, where a script is limited to one slot.
     has_slots: AtomicBool,
+    /// The tombstone for the claims that join a batch before the next one is sent.
+    tombstone: Mutex<Option<Arc<str>>>,
     pub(super) entering: Batches<EnteringClaim, BatchEntry, Sign>,
     pub(super) leaving: Batches<LeavingClaim, (), Sign>,
     pub(super) sealing: Batches<SealingClaim, (), Sign>,
@@ -50,10 +53,16 @@ impl RedisBatches {
         Arc::new(Self {
             servers: Arc::clone(servers),
             has_slots: AtomicBool::new(matches!(**servers, Servers::Cluster(_))),
+            tombstone: Mutex::default(),
             entering: Batches::of_at_most(MAX_BATCH_SIZE),
             leaving: Batches::of_at_most(MAX_BATCH_SIZE),
             sealing: Batches::of_at_most(MAX_BATCH_SIZE),
         })
+    }
+
+    /// Returns the tombstone for a claim that is about to join a batch.
+    pub(super) fn tombstone(&self, new: impl FnOnce() -> String) -> Arc<str> {
+        Arc::clone(self.tombstone.lock().get_or_insert_with(|| new().into()))
     }
 
     /// Returns `None` if the claim must be sent individually.
@@ -61,7 +70,7 @@ impl RedisBatches {
         self: &Arc<Self>,
         terms: &SessionTerms,
         claim: &Claim,
-        request: u64,
+        tombstone: Arc<str>,
         checks_record: bool,
     ) -> Result<Option<BatchEntry>, Failure> {
         // A freeze must not fail with a batch that no replica acknowledged.
@@ -71,7 +80,7 @@ impl RedisBatches {
         let own = Arc::clone(self);
         let send = |claims| own.enter_each(claims);
         self.entering
-            .ask(claim.id, (terms.clone(), claim.clone(), request, checks_record), send)
+            .ask(claim.id, (terms.clone(), claim.clone(), tombstone, checks_record), send)
             .await
     }
 
@@ -133,17 +142,19 @@ impl RedisBatches {
         self: Arc<Self>,
         claims: Vec<EnteringClaim>,
     ) -> BatchAnswers<BatchEntry, Sign> {
+        *self.tombstone.lock() = None;
         let each = || claims.iter().map(|(_, claim, ..)| &claim.key);
         let mut buffer = ArgBuffer::with_capacity(7 * claims.len());
+        buffer.add_indexes(each());
         buffer.add_each(each(), None);
         buffer.add_each(each(), Some("meta"));
-        for (_, claim, request, _) in &claims {
-            buffer.add(|text| keys::write_tombstone(text, &claim.key, *request));
-        }
         buffer.add_each(each(), Some("line"));
-        buffer.add_indexes(each());
         let checking = claims.iter().filter(|(.., checks_record)| *checks_record);
         buffer.add_each(checking.map(|(_, claim, ..)| &claim.key), Some("record"));
+        // There are several if another batch was sent while this one was filling.
+        for sharing in claims.chunk_by(|one, next| one.2 == next.2) {
+            buffer.add(|text| text.push_str(&sharing[0].2));
+        }
         let key_count = buffer.count();
         for (_, claim, ..) in &claims {
             buffer.add(|text| claim.id.write_hex(text));

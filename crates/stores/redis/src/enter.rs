@@ -1,5 +1,6 @@
 //! Lock acquisition: requests one key, optionally queueing for it, or several keys atomically.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::backoff::Random;
@@ -63,8 +64,8 @@ impl Redis {
             // A `Stay` request cannot take the key, so it needs no tombstone to block a late
             // arrival (`late.rs`).
             let joining = if enter == Enter::Stay { &[] } else { std::slice::from_ref(claim) };
-            let request = self.tombstones.begin(&claim.key, joining);
-            let entered = self.send_enter(session, &terms, claim, enter, &request).await;
+            let mut request = self.tombstones.begin(&claim.key, joining);
+            let entered = self.send_enter(session, &terms, claim, enter, &mut request).await;
             let entered = request.end(entered);
             if entered.as_ref().is_err_and(Failure::is_superseded) && superseded < FAILOVER_RETRIES
             {
@@ -195,15 +196,17 @@ impl Redis {
         terms: &SessionTerms,
         claim: &Claim,
         enter: Enter,
-        request: &InFlightRequest<'_>,
+        request: &mut InFlightRequest<'_>,
     ) -> Result<Entered, Failure> {
         let in_flight = self.batches.entering.begin();
         let checks_record = claim.is_unless_recorded() && enter == Enter::Try;
         if in_flight.is_among_many && enter != Enter::Stay {
-            match self.batches.enter(terms, claim, request.number, checks_record).await? {
+            let tombstone = self.batches.tombstone(|| self.tombstones.name(&claim.key));
+            request.shared = Some(Arc::clone(&tombstone));
+            match self.batches.enter(terms, claim, tombstone, checks_record).await? {
                 Some(BatchEntry::Held(fence)) => return Ok(Entered::Held(fence)),
                 Some(BatchEntry::Recorded(record)) => return Ok(Entered::Recorded(record)),
-                None => {}
+                None => request.shared = None,
             }
             // The session may have closed while the batch was in flight. Its claims were released
             // then, so nothing would release one that is requested now.

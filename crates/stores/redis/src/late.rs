@@ -4,7 +4,11 @@
 //! retried and released the lock. The late request would then hold the key for a full TTL. To
 //! prevent this, every request that can take a key names a *tombstone*, and does nothing if that
 //! key exists. The client only writes the tombstone if the request got no response.
+//!
+//! The requests in a batch share a tombstone. If one of them writes it too early for the others,
+//! the server rejects the batch, and they are sent individually with their own tombstones.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use foldhash::HashMap;
@@ -38,7 +42,7 @@ impl Tombstones {
 
     pub(super) fn begin<'a>(&'a self, key: &'a Key, claims: &'a [Claim]) -> InFlightRequest<'a> {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
-        InFlightRequest { tombstones: self, key, number, claims }
+        InFlightRequest { tombstones: self, key, number, claims, shared: None }
     }
 
     /// Returns a tombstone to write before the claim's next request.
@@ -68,11 +72,14 @@ pub(super) struct InFlightRequest<'a> {
     key: &'a Key,
     pub(super) number: u64,
     claims: &'a [Claim],
+    /// Replaces the request's own tombstone while it is in a batch.
+    pub(super) shared: Option<Arc<str>>,
 }
 
 impl InFlightRequest<'_> {
     pub(super) fn tombstone(&self) -> String {
-        keys::name_of_tombstone(self.key, self.number)
+        let own = || keys::name_of_tombstone(self.key, self.number);
+        self.shared.as_deref().map_or_else(own, str::to_owned)
     }
 
     /// Finishes the request. It needs no tombstone if it succeeded or had no effect.

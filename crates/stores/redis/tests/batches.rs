@@ -28,6 +28,38 @@ async fn a_batch_saves_all_but_three_of_eighteen_requests() {
 }
 
 #[tokio::test]
+async fn a_batch_needs_two_commands_for_each_lock() {
+    let server = Redis::start();
+    let node = Node::new(&server.url()).await;
+    let claims: Vec<_> = (0..18).map(|n| claim(&n.to_string()).unless_recorded(true)).collect();
+    server.cli(&["CONFIG", "RESETSTAT"]);
+    futures::future::join_all(claims.iter().map(|claim| node.attempt(claim))).await;
+    futures::future::join_all(claims.iter().map(|claim| node.leave(claim))).await;
+    let mut spent = counted(&server);
+    spent.retain(|_, calls| *calls >= 16);
+    assert_eq!(spent.into_keys().collect::<Vec<_>>(), ["zadd", "zrem"]);
+}
+
+/// The cancelled claim's retry writes the tombstone that the whole batch shares.
+#[tokio::test]
+async fn a_cancelled_claim_fails_no_other_claim_of_its_batch() {
+    let server = Redis::start();
+    let node = Node::new(&server.url()).await;
+    let claims: Vec<_> = (0..10).map(|number| claim(&number.to_string())).collect();
+    let mut entering: Vec<_> =
+        claims.iter().map(|claim| Box::pin(node.try_enter(claim, Enter::Try))).collect();
+    for request in &mut entering {
+        assert!(futures::poll!(request).is_pending());
+    }
+    entering.pop();
+    entering.push(Box::pin(node.try_enter(&claims[9], Enter::Try)));
+    for place in futures::future::join_all(entering).await {
+        fence(&place.unwrap());
+    }
+    assert_ne!(server.cli(&["KEYS", "*:tombstone:*"]), "");
+}
+
+#[tokio::test]
 async fn each_claim_of_a_batch_keeps_its_own_ttl_and_note() {
     let server = Redis::start();
     let long = Node::new(&server.url()).await;

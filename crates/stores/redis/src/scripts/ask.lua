@@ -27,7 +27,7 @@ local function ask(claim, ttl, mode, tail, share_units, share_limit)
     agreed = first and first.limit
   end
   local wanted = {
-    expiry = ms + ttl, ttl = tonumber(ttl), units = tonumber(share_units), limit = tonumber(share_limit),
+    expiry = ms + ttl, ttl = ttl + 0, units = share_units + 0, limit = share_limit + 0,
     fence = 0, since = 0, tail = tail, is_new = true,
   }
   if not entry and agreed and not agree(agreed, wanted.limit) then return {'disagrees', agreed} end
@@ -37,7 +37,7 @@ local function ask(claim, ttl, mode, tail, share_units, share_limit)
   local left = -2
   if limit then
     -- A claim that needs all units waits for the last hold to expire, and any other for the first.
-    local lapse = redis.call(wanted.units == wanted.limit and 'ZREVRANGE' or 'ZRANGE', H, 0, 0, 'WITHSCORES')
+    local lapse = redis.call(wanted.units == wanted.limit and 'ZREVRANGE' or 'ZRANGE', H, '0', '0', 'WITHSCORES')
     left = lapse[2] - ms
   elseif hold then
     left = deadline() - ms
@@ -66,7 +66,7 @@ local function ask(claim, ttl, mode, tail, share_units, share_limit)
 
   local first, first_entry = '', ''
   if limit then
-    first = redis.call('ZRANGE', L, 0, 0)[1]
+    first = redis.call('ZRANGE', L, '0', '0')[1]
     first_entry = redis.call('HGET', W, first) or ''
   end
   -- 'none' is the type of a free key. It means that only the quarantine blocks the claim.

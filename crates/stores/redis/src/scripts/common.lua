@@ -9,8 +9,8 @@
 --   L  zset    claim -> ticket: the queue
 --   W  hash    claim -> "expiry ttl units limit fence since tail": each queued claim's entry
 --   H  zset    claim -> expiry: the shared holders
---   D  zset    the slot's index: K -> when to check the lock, a record's name -> its deadline, and
---              '' -> the slot's last fencing token
+--   D  zset    the slot's index: K -> when to check the lock, negated so that the locks can be
+--              listed alone; a record's name -> its deadline; '' -> the slot's last fencing token
 -- with tail = "session bytes-of-owner owner-and-note".
 --
 -- A mutex holder (limit 1) is not queued, and its lease ends `ttl` after `renewed`. Shared holders
@@ -19,7 +19,8 @@
 --
 -- ttl and expiry are in milliseconds, and other times in microseconds. Always format numbers with
 -- whole() or int(). Lua would turn sixteen digits into 1.7e+15, and Redis 7.2.0 to 7.2.4 pass
--- 100000000 to a command as 1e+8.
+-- 100000000 to a command as 1e+8. Frequent paths parse a number with `+ 0`, because tonumber() parses
+-- it twice.
 
 local HOUR = 3600000 -- milliseconds, longer than the largest step of the server's clock
 local MAX_NUMBER = 9007199254740000 -- Lua cannot represent every integer from 2^53 up

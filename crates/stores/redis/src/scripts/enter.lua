@@ -16,7 +16,7 @@ local fence = time[1] .. string.sub('00000' .. time[2], -6)
 local is_unused = redis.call('EXISTS', KEYS[2], KEYS[3], unpack(KEYS, 7)) == 0
 if is_unused and GRANTS and not ARGV[6] and ARGV[4] ~= 'stay'
     and not (MIRROR and redis.call('EXISTS', KEYS[1]) == 1)
-    and redis.call('ZADD', KEYS[6], 'GT', 'CH', fence, '', fence, KEYS[1]) == 2 then
+    and redis.call('ZADD', KEYS[6], 'GT', 'CH', fence, '', '-' .. fence, KEYS[1]) == 2 then
   redis.call('SET', KEYS[2],
     '2- ' .. ARGV[1] .. ' ' .. fence .. ' ' .. fence .. ' ' .. fence .. ' ' .. fence .. ' ' .. ARGV[2] .. ' ' .. ARGV[3])
   if MIRROR then redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2]) end

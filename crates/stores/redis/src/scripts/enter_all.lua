@@ -14,7 +14,7 @@ if GRANTS and not MIRROR then
     for i = 1, count do
       local D = KEYS[6 * i]
       -- An earlier claim in the same slot has already raised its last token.
-      alone = alone and redis.call('ZADD', D, 'GT', 'CH', fence, '', fence, KEYS[6 * i - 5]) == (marked[D] or 2)
+      alone = alone and redis.call('ZADD', D, 'GT', 'CH', fence, '', '-' .. fence, KEYS[6 * i - 5]) == (marked[D] or 2)
       marked[D] = 1
     end
     if alone then

@@ -1,5 +1,5 @@
 if not is_unused and redis.call('EXISTS', KEYS[7]) == 1 then return {'gone'} end
-now, now_text = tonumber(fence), fence
+now, now_text = fence + 0, fence
 local failed = look()
 if failed then return failed end
 local claim = ARGV[1]

@@ -86,7 +86,7 @@ local function format_1()
   local function inherit()
     spare_memory()
     if is_old then
-      redis.call('ZADD', D, 'GT', int(last), '', int(now), K)
+      redis.call('ZADD', D, 'GT', int(last), '', '-' .. int(now), K)
       rewrite_queue()
       is_old, changed = false, true
       local first = hold or limit and entry_of(redis.call('ZRANGE', H, 0, 0)[1])

@@ -13,11 +13,6 @@ local function wake(tail, message)
   return session
 end
 
--- Returns K's type, such as "hash", or '' if the user may not run TYPE.
-local function plain_type()
-  return redis.pcall('TYPE', K).ok or ''
-end
-
 -- Reads the lock without writing anything. Returns an error if M is unreadable. Otherwise returns
 -- nil, and whether the server's clock was set back since the shared holders were last written.
 local function read()
@@ -29,15 +24,16 @@ local function read()
   local claim, written, greatest, fence, since, ttl, tail =
     string.match(text, '^2[-+] (%x+) (%d+) (%d+) (%d+) (%d+) (%d+) (.*)$')
   if claim then
-    hold = {claim = claim, renewed = tonumber(written), fence = fence, since = since, ttl = ttl, tail = tail}
+    written = written + 0
+    hold = {claim = claim, renewed = written, fence = fence, since = since, ttl = ttl, tail = tail}
   else
     local of, taken
     written, greatest, of, taken = string.match(text, '^2%+ %- (%d+) (%d+) (%d+) (%d+)$')
-    if of and of ~= '0' then limit, units, held = tonumber(of), tonumber(taken), redis.call('ZCARD', H) end
+    written = written and written + 0
+    if of and of ~= '0' then limit, units, held = of + 0, taken + 0, redis.call('ZCARD', H) end
   end
-  written = tonumber(written)
   if written then
-    last = tonumber(greatest)
+    last = greatest + 0
     if written == 0 then format_1().read_inherited() end
   elseif (meta or redis.call('EXISTS', L) == 1) and not format_1().read() then
     local is_newer = tonumber(string.match(text, '^(%d%d?%d?)[-+]? ') or 0) > 2
@@ -73,12 +69,6 @@ local function holds_mutex(claim)
   return hold and hold.claim == claim
 end
 
--- Whether a claim has the mutex or a share.
-local function holds(claim)
-  local entry = not hold and standing(claim)
-  return holds_mutex(claim) or entry and entry.fence > 0
-end
-
 -- Records that the key has no holder left.
 local function vacate()
   hold, limit, units, held, changed = nil, nil, 0, 0, true
@@ -112,7 +102,7 @@ local function look()
     end
     changed = true
   end
-  for _, claim in ipairs(redis.call('ZRANGEBYSCORE', H, '-inf', int(ms), 'LIMIT', 0, steps)) do
+  for _, claim in ipairs(redis.call('ZRANGEBYSCORE', H, '-inf', int(ms), 'LIMIT', '0', steps)) do
     drop(claim)
     steps = steps - 1
   end
@@ -137,7 +127,7 @@ local function save()
   end
   if meta then
     redis.call('SET', M, meta)
-    if not is_indexed then redis.call('ZADD', D, int(now), K) end
+    if not is_indexed then redis.call('ZADD', D, '-' .. int(now), K) end
   elseif is_indexed then
     redis.call('DEL', M)
     redis.call('ZREM', D, K)
@@ -197,7 +187,8 @@ end
 -- Returns the first live waiter, and drops the expired ones ahead of it.
 local function first_waiting()
   while steps > 0 do
-    local claim = redis.call('ZRANGE', L, held, held)[1]
+    local at = held == 0 and '0' or int(held)
+    local claim = redis.call('ZRANGE', L, at, at)[1]
     if not claim then return nil end
     local entry = entry_of(claim)
     if entry and lives(entry) then return claim, entry end
@@ -234,24 +225,4 @@ local function settled(found)
   local again = settle('')
   save()
   return again and {found, 'again'} or found
-end
-
--- Appends a claim to the queue.
-local function join(claim)
-  local last_ticket = redis.call('ZREVRANGE', L, 0, 0, 'WITHSCORES')[2] or 0
-  redis.call('ZADD', L, int(math.max(last_ticket + 1, now)), claim)
-  if not meta or string.sub(meta, 1, 2) == '2-' then changed = true end
-end
-
--- Renews the mutex holder's lease.
-local function extend(ttl)
-  hold.renewed, hold.ttl, changed = now, ttl, true
-  if inherited then redis.call('PEXPIRE', K, ttl) end
-end
-
--- Renews a queued claim's lease.
-local function refresh(claim, entry, ttl)
-  entry.expiry, entry.ttl = ms + ttl, tonumber(ttl)
-  write(claim, entry)
-  if entry.fence > 0 then changed = true end
 end

@@ -23,8 +23,8 @@ local function entry_of(claim)
   local expiry, ttl, units, limit, fence, since, tail =
     string.match(redis.call('HGET', W, claim) or '', '^(%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (.*)$')
   return expiry and {
-    expiry = tonumber(expiry), ttl = tonumber(ttl), units = tonumber(units), limit = tonumber(limit),
-    fence = tonumber(fence), since = tonumber(since), tail = tail,
+    expiry = expiry + 0, ttl = ttl + 0, units = units + 0, limit = limit + 0,
+    fence = fence + 0, since = since + 0, tail = tail,
   }
 end
 
@@ -41,10 +41,5 @@ end
 
 -- When the last shared holder's lease ends, in milliseconds.
 local function last_expiry()
-  return tonumber(redis.call('ZREVRANGE', H, 0, 0, 'WITHSCORES')[2])
-end
-
--- The mutex holder, as keys.rs parses it.
-local function describe()
-  return hold.fence .. ' ' .. hold.since .. ' ' .. hold.ttl .. ' ' .. hold.claim .. ' ' .. hold.tail
+  return tonumber(redis.call('ZREVRANGE', H, '0', '0', 'WITHSCORES')[2])
 end

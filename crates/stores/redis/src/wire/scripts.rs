@@ -74,15 +74,15 @@ macro_rules! script {
 /// path comes first because defining functions takes time on the server.
 macro_rules! lock_script {
     ($($fast:literal)?; $($rest:literal),+) => {
-        script!(guarded $($fast,)? "common", "state", "inherit", "line", $($rest),+)
+        script!(guarded $($fast,)? "common", "state", "inherit", "line", "claim", $($rest),+)
     };
 }
 
 pub static ENTER: LazyLock<Script> = lock_script!("enter"; "ask", "enter_contended");
 pub static ENTER_ALL: LazyLock<Script> = lock_script!("enter_all"; "ask", "enter_all_contended");
-pub static LEAVE: LazyLock<Script> = lock_script!(; "leave");
+pub static LEAVE: LazyLock<Script> = script!(guarded "common", "state", "inherit", "line", "leave");
 pub static LEAVE_ALONE: LazyLock<Script> = script!("leave_alone");
-pub static ENTER_EACH: LazyLock<Script> = script!(guarded "enter_each");
+pub static ENTER_EACH: LazyLock<Script> = script!(guarded "set_all", "enter_each");
 pub static LEAVE_EACH: LazyLock<Script> = script!("leave_each");
 pub static AMEND: LazyLock<Script> = lock_script!(; "amend");
 pub static RESERVE: LazyLock<Script> = lock_script!(; "reserve");
@@ -94,7 +94,7 @@ pub static READ: LazyLock<Script> = script!("records/read");
 pub static WRITE: LazyLock<Script> = lock_script!(; "records/record", "records/write");
 pub static SEAL: LazyLock<Script> = lock_script!(; "records/record", "records/seal");
 pub static SEAL_ALONE: LazyLock<Script> = script!("records/seal_alone");
-pub static SEAL_EACH: LazyLock<Script> = script!("records/seal_each");
+pub static SEAL_EACH: LazyLock<Script> = script!("set_all", "records/seal_each");
 pub static TAKE: LazyLock<Script> =
     script!("common", "records/record", "records/pick", "records/take");
 pub static TAKE_WINDOW: LazyLock<Script> =

@@ -26,5 +26,5 @@ if not hold and not limit then changed = true end
 save()
 if not meta or steps <= 0 then return was_old end
 local due = hold and deadline() or limit and last_expiry() or first and first.expiry or last / 1000
-redis.call('ZADD', D, int(math.max(ms, math.min(due, ms + MAX_INTERVAL)) * 1000), K)
+redis.call('ZADD', D, '-' .. int(math.max(ms, math.min(due, ms + MAX_INTERVAL)) * 1000), K)
 return was_old
