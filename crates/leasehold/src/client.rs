@@ -7,7 +7,6 @@ mod response;
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures::future::join_all;
 use leasehold_core::line::Share;
@@ -354,8 +353,8 @@ impl Client {
     /// cycle is a [deadlock](Why::deadlock).
     ///
     /// This follows [nested waits](crate::guide::deadlock) in a scope, a client's lock block or a
-    /// `leasehold run` command. It reads the queue of every key under `prefix` that has waiters.
-    /// Pass `""` unless the server restricts this user to certain keys.
+    /// `leasehold run` command. If `key` is held, it reads the queue of every key under `prefix`
+    /// that has waiters. Pass `""` unless the server restricts this user to certain keys.
     ///
     /// Cancel safe.
     ///
@@ -368,10 +367,7 @@ impl Client {
         prefix: &str,
     ) -> Result<Why> {
         let (store, key) = (self.store().as_ref(), self.key(key)?);
-        // Only keys with waiters can link one holder to another.
-        let mut keys = store.awaited(prefix).await?;
-        keys.push(key.clone());
-        let mut why = WaitGraph::of_keys(store, keys, Duration::MAX).await?.why(&key);
+        let mut why = WaitGraph::explain(store, &key, prefix).await?;
         why.greatest_sequence = self.greatest_sequence(&key).await?;
         why.is_done = self.is_done(&key).await?;
         Ok(why)

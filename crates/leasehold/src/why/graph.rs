@@ -80,11 +80,20 @@ impl WaitGraph {
         Self::of_keys(store, store.awaited(prefix).await?, limit).await
     }
 
-    pub(crate) async fn of_keys(
-        store: &dyn Store,
-        keys: Vec<Key>,
-        limit: Duration,
-    ) -> Result<Self> {
+    /// Explains why `key` is busy, following its holders to the keys under `prefix`.
+    pub(crate) async fn explain(store: &dyn Store, key: &Key, prefix: &str) -> Result<Why> {
+        let head = store.head(key, 1).await?;
+        if head.line.holders.is_empty() && head.more_waiters == 0 {
+            // There is no holder to follow, and a listing can be expensive.
+            return Ok(Why::follow(&BTreeMap::from([(key.clone(), head.line)]), key));
+        }
+        // Only keys with waiters can link one holder to another.
+        let mut keys = store.awaited(prefix).await?;
+        keys.push(key.clone());
+        Ok(Self::of_keys(store, keys, Duration::MAX).await?.why(key))
+    }
+
+    async fn of_keys(store: &dyn Store, keys: Vec<Key>, limit: Duration) -> Result<Self> {
         let mut graph = Self { are_complete: true, ..Self::default() };
         graph.load(store, keys.into_iter().collect(), limit).await?;
         graph.confirm(store, graph.deadlocked_keys(), limit).await?;
