@@ -24,6 +24,16 @@ use super::{Redis, keys};
 
 pub(super) const MAX_CONCURRENT_REQUESTS: usize = 256;
 
+/// Which locks to list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Listing {
+    All,
+    /// Those with waiters or shared holders.
+    Queued,
+    /// All locks, without relying on the slots' indexes.
+    Scanned,
+}
+
 impl Redis {
     /// Reruns a script while it has more expired claims to remove or claims to grant. Returns the
     /// first response.
@@ -204,16 +214,8 @@ impl Redis {
     pub(super) async fn list_records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>, Failure> {
         let (pattern, mut found) = (keys::pattern("record", prefix), BTreeSet::new());
         for server in self.servers.all().await? {
-            let mut cursor = 0;
-            loop {
-                let (next, names) =
-                    server.request(async |live| live.wire.scan(cursor, &pattern).await).await?;
-                found.extend(names.iter().filter_map(|name| keys::beside_as("record", name)));
-                if next == 0 {
-                    break;
-                }
-                cursor = next;
-            }
+            let names = server.scan(&pattern).await?;
+            found.extend(names.iter().filter_map(|name| keys::beside_as("record", name)));
         }
         found.retain(|key| key.as_str().starts_with(prefix));
         let queries = stream::iter(found).map(|key| self.query_time_left(key));
@@ -369,30 +371,28 @@ impl Redis {
         Ok(lost.map(|(claim, _)| claim.id).collect())
     }
 
-    /// Lists the keys that have holders or waiters, and possibly a few that no longer do. With the
-    /// kind `line`, lists only keys that have a queue.
-    pub(super) async fn scan_keys(
+    /// Lists the keys that have holders or waiters, and possibly a few that no longer do.
+    pub(super) async fn list_locks(
         &self,
-        kind: &str,
+        listing: Listing,
         prefix: &str,
     ) -> Result<BTreeSet<Key>, Failure> {
-        let (pattern, mut found) = (keys::pattern(kind, prefix), BTreeSet::new());
-        let servers = self.servers.all().await?;
+        let only_queued = listing == Listing::Queued;
+        let pattern = keys::pattern(if only_queued { "line" } else { "????" }, prefix);
+        let (servers, mut found) = (self.servers.all().await?, BTreeSet::new());
         self.servers.outwait_brief_quarantine(&servers).await;
         for server in servers {
-            let mut cursor = 0;
-            loop {
-                let (next, names) =
-                    server.request(async |live| live.wire.scan(cursor, &pattern).await).await?;
-                let keys = names.iter().filter_map(|name| {
-                    keys::beside_as("meta", name).or_else(|| keys::beside_as("line", name))
-                });
-                found.extend(keys.filter(|key| key.as_str().starts_with(prefix)));
-                if next == 0 {
-                    break;
-                }
-                cursor = next;
+            if listing != Listing::Scanned
+                && let Some(locks) = server.indexed_locks(prefix, only_queued).await?
+            {
+                found.extend(locks);
+                continue;
             }
+            let names = server.scan(&pattern).await?;
+            let keys = names.iter().filter_map(|name| {
+                keys::beside_as("meta", name).or_else(|| keys::beside_as("line", name))
+            });
+            found.extend(keys.filter(|key| key.as_str().starts_with(prefix)));
         }
         Ok(found)
     }

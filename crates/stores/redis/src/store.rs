@@ -16,7 +16,7 @@ use leasehold_store::random;
 use leasehold_store::store::{Guarantees, Store};
 
 use super::confirm::Confirm;
-use super::requests::MAX_CONCURRENT_REQUESTS;
+use super::requests::{Listing, MAX_CONCURRENT_REQUESTS};
 use super::servers::{MAX_BRIEF_QUARANTINE, Servers};
 use super::session::SessionTerms;
 use super::wire::{Failure, FailureExt as _, Route, retry_read};
@@ -39,6 +39,24 @@ impl Redis {
         let begun = self.servers.start_session(&terms, listens).await;
         begun.map_err(|failure| failure.during("open a session", self, None))?;
         Ok(opening.done())
+    }
+
+    /// Lists the keys that a leasehold client holds or is waiting for.
+    async fn keys_in_use(&self, listing: Listing, prefix: &str) -> Result<Vec<Key>> {
+        let found = retry_read(|| self.list_locks(listing, prefix)).await;
+        let found = found.map_err(|failure| failure.during("list the keys", self, None))?;
+        stream::iter(found)
+            .map(async |key| match retry_read(|| self.query_head(&key, 1)).await {
+                Ok(head) => Ok((key, head.line)),
+                Err(failure) => Err(failure.during("inspect", self, Some(&key))),
+            })
+            .buffered(MAX_CONCURRENT_REQUESTS)
+            .try_filter_map(async |(key, line)| {
+                let held = line.holders.iter().any(|holder| holder.claim.is_some());
+                Ok((held || !line.waiters.is_empty()).then_some(key))
+            })
+            .try_collect()
+            .await
     }
 
     /// Validates the key and runs `request`, naming `attempt` in any error. `request` is a closure
@@ -269,24 +287,15 @@ impl Store for Redis {
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
-        let found = retry_read(|| self.scan_keys("????", prefix)).await;
-        let found = found.map_err(|failure| failure.during("list the keys", self, None))?;
-        stream::iter(found)
-            .map(async |key| match retry_read(|| self.query_head(&key, 1)).await {
-                Ok(head) => Ok((key, head.line)),
-                Err(failure) => Err(failure.during("inspect", self, Some(&key))),
-            })
-            .buffered(MAX_CONCURRENT_REQUESTS)
-            .try_filter_map(async |(key, line)| {
-                let held = line.holders.iter().any(|holder| holder.claim.is_some());
-                Ok((held || !line.waiters.is_empty()).then_some(key))
-            })
-            .try_collect()
-            .await
+        self.keys_in_use(Listing::All, prefix).await
+    }
+
+    async fn all_keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.keys_in_use(Listing::Scanned, prefix).await
     }
 
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
-        let found = retry_read(|| self.scan_keys("line", prefix)).await;
+        let found = retry_read(|| self.list_locks(Listing::Queued, prefix)).await;
         let found = found.map_err(|failure| failure.during("list the keys", self, None))?;
         Ok(found.into_iter().collect())
     }

@@ -5,11 +5,10 @@ mod connection;
 mod dial;
 mod errors;
 mod failure;
-#[cfg(test)]
-mod garbage;
 mod hangup;
 mod life;
 mod link;
+mod listing;
 mod live;
 mod liveness;
 mod pool;

@@ -1,5 +1,7 @@
 //! The cost of a lock for the server, as the server counts it.
 
+mod listing;
+
 use std::collections::BTreeMap;
 use std::future::ready;
 use std::time::Duration;

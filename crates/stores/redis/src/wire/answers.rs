@@ -1,5 +1,8 @@
 //! Parses script responses into the store's types.
 
+#[cfg(test)]
+mod garbage;
+
 use std::collections::VecDeque;
 use std::num::NonZeroU32;
 use std::time::Duration;

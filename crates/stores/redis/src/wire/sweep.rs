@@ -65,7 +65,7 @@ async fn run(live: Weak<Live>) {
     let Some(route) = live.upgrade().map(Route::to) else { return };
     let (backlog, is_full) =
         (route.live.wire.backlog.lock().take(), Arc::clone(&route.live.is_full));
-    let mut sweeper = Sweeper { has_slots: route.live.wire.is_cluster_node(), is_upgraded: false };
+    let mut sweeper = Sweeper { has_slots: route.live.wire.is_cluster_node(), may_scan: true };
     log(sweeper.begin(&route, backlog).await);
     drop(route);
     loop {
@@ -97,19 +97,19 @@ fn log(swept: Result<(), Failure>) {
 struct Sweeper {
     /// Whether a script is limited to one slot.
     has_slots: bool,
-    is_upgraded: bool,
+    may_scan: bool,
 }
 
 impl Sweeper {
     async fn begin(&mut self, route: &Route, backlog: Option<Backlog>) -> Result<(), Failure> {
         let Backlog { due, has_slots, is_upgraded } = backlog.unwrap_or_default();
-        (self.has_slots, self.is_upgraded) = (self.has_slots || has_slots, is_upgraded);
+        self.has_slots |= has_slots;
         if self.has_slots {
             self.sweep_all(route, &some_of(&route.live.slots())).await?;
         } else {
             self.delete(route, &due).await?;
         }
-        self.upgrade(route).await
+        if is_upgraded { Ok(()) } else { self.upgrade(route).await }
     }
 
     async fn take_turn(&mut self, route: &Route, is_urgent: bool) -> Result<(), Failure> {
@@ -135,8 +135,9 @@ impl Sweeper {
         self.upgrade(route).await
     }
 
+    /// A flush deletes the scan's result, which listings need, so this checks it on every turn.
     async fn upgrade(&mut self, route: &Route) -> Result<(), Failure> {
-        self.is_upgraded = self.is_upgraded || upgrade::resume(route).await?;
+        self.may_scan = self.may_scan && upgrade::resume(route).await?;
         Ok(())
     }
 

@@ -7,7 +7,7 @@ use leasehold_core::{Order, Quota, Rate};
 use proptest::prelude::*;
 use proptest::sample::select;
 
-use super::answers;
+use crate::wire::answers;
 
 fn response() -> impl Strategy<Value = Value> {
     let texts = vec![
