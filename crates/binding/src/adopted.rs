@@ -37,12 +37,13 @@ impl Adopted {
             Timing::new(grant.ttl()).map_err(|error| Problem::invalid(error.to_string()))?;
         let deadline = with_timeout(ANSWER, client.renew(&grant)).await?;
         let deadline = Mutex::new(deadline.ok_or_else(|| Problem::lost(grant.key()))?);
-        let lost = CancellationToken::new();
+        let lost = leasehold::internal::simulated_loss(&client);
         let lease = Arc::new(AdoptedLease { client, grant, timing, deadline, lost });
         let kept = Arc::clone(&lease);
         let renewals = tokio::spawn(async move {
             tokio::select! {
                 () = kept.renew() => {}
+                () = kept.lost.cancelled() => {}
                 () = kept.until_left(Duration::ZERO) => {}
             }
             kept.lost.cancel();

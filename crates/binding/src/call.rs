@@ -59,6 +59,9 @@ enum Operation {
     Credentials,
     Metrics,
     Count,
+    Reset,
+    SimulateOutage,
+    EndOutage,
 }
 
 impl Operation {
@@ -84,6 +87,7 @@ impl Operation {
                 | Self::FenceWrite
                 | Self::Credentials
                 | Self::Count
+                | Self::EndOutage
         )
     }
 }
@@ -265,6 +269,9 @@ impl Call {
             | Operation::Credentials
             | Operation::Metrics
             | Operation::Count
+            | Operation::Reset
+            | Operation::SimulateOutage
+            | Operation::EndOutage
             | Operation::Unfreeze => self.operate(engine, key)?,
             Operation::FenceCheck | Operation::FenceWrite => {
                 let (request, op) = (self.request::<FileRequest>()?, self.op);
@@ -339,6 +346,9 @@ impl Call {
                 engine.callback.respond(self.request()?);
                 Work::done(())
             }
+            Operation::Reset => engine.reset().map(Work::done)?,
+            Operation::SimulateOutage => engine.simulate_outage().map(Work::done)?,
+            Operation::EndOutage => engine.end_outage(self.request()?).map(Work::done)?,
             Operation::Metrics => Work::done(metrics::snapshot()),
             Operation::Count => {
                 self.request::<CountRequest>()?.count(&engine.metrics, &parse_key(&key)?);

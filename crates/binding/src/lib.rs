@@ -32,6 +32,7 @@ mod recipes;
 mod runtime;
 #[cfg(feature = "stdio")]
 pub mod stdio;
+mod testing;
 
 pub use call::{Call, Work, read};
 pub use credentials::CredentialsOptions;

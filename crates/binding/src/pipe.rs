@@ -278,8 +278,9 @@ impl Pipe {
     }
 
     fn call(&self, id: i64, op: &str, call: Call) -> Result<()> {
-        let (ttl, hold, is_break) = (call.ttl(), call.hold(), op == "break");
-        let request = Request { id, began: clock::now(), ttl, hold, is_break };
+        let (ttl, hold) = (call.ttl(), call.hold());
+        let ends_holds = matches!(op, "break" | "reset" | "simulate_outage");
+        let request = Request { id, began: clock::now(), ttl, hold, ends_holds };
         let handles = &self.dispatcher.handles;
         // The watchdog releases holds that the parent has stopped checking on, and the parent
         // cannot know when. An unknown id therefore means a lost hold, not an invalid request.
@@ -302,8 +303,8 @@ impl Pipe {
     }
 
     fn respond(&self, request: &Request, outcome: Result<Reply>) {
-        let Request { id, began, ttl, is_break, .. } = *request;
-        if is_break {
+        let Request { id, began, ttl, ends_holds, .. } = *request;
+        if ends_holds {
             self.watchdog.report_losses();
         }
         match outcome {
@@ -327,5 +328,5 @@ struct Request {
     began: Moment,
     ttl: Duration,
     hold: Option<i64>,
-    is_break: bool,
+    ends_holds: bool,
 }

@@ -27,6 +27,7 @@ mod session;
 mod slot_count;
 mod slots;
 pub mod stores;
+pub mod testing;
 mod traces;
 pub mod transaction;
 mod why;
@@ -88,6 +89,7 @@ pub mod internal {
     pub use crate::operator::incidents::{RECORDING_STARTED, UNRECORDED};
     pub use crate::recorder::redact::redacted;
     pub use crate::session::inspect_after;
+    pub use crate::testing::by_id::{begin_outage, end_outage, simulated_loss};
     pub use crate::why::{Contention, WaitGraph};
 }
 

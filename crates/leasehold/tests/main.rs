@@ -32,6 +32,7 @@ mod rejected_login;
 #[cfg(feature = "simulation")]
 mod response;
 mod session;
+mod testing;
 mod traces;
 #[cfg(all(
     feature = "redlock",

@@ -21,7 +21,7 @@ const ONE_KEY: [&str; 2] = ["newest", "sequence"];
 
 /// The name, type and description of each field that the engine (`leasehold-binding`) reads itself.
 /// They override request fields of the same name, whose comments describe the gateway.
-const COMMON: [(&str, &str, &str); 22] = [
+const COMMON: [(&str, &str, &str); 23] = [
     ("key", "string", "The key."),
     ("keys", "string[]", "One or more keys."),
     ("prefix", "string", "The key prefix."),
@@ -47,6 +47,7 @@ const COMMON: [(&str, &str, &str); 22] = [
     ("hold", "integer", "A hold id."),
     ("holds", "integer[]", "A list of hold ids."),
     ("stream", "integer", "A stream id."),
+    ("outage", "integer", "An outage id."),
     ("token", "string", "The token from `detach`."),
     ("ok", "boolean", "Whether the work succeeded. Omit it if the work was interrupted."),
     ("code", "integer", "The exit code, if a program was run."),
@@ -194,6 +195,11 @@ impl Schema {
         self.plain("observe", "key", "the id of an election's event stream");
         self.plain("next", "stream", "the next event, once there is one");
         self.plain("unfollow", "stream", "`null`");
+        let value = "`null`: a `memory:` store is empty, and its holds were reported lost";
+        self.plain("reset", "", value);
+        let value = "the id of a [simulated outage](clients.md#unit-tests) of a `memory:` store";
+        self.plain("simulate_outage", "", value);
+        self.plain("end_outage", "outage", "`null`");
     }
 
     fn answers(&mut self) {

@@ -32,6 +32,7 @@
 //!   the store's connections remain usable. After an `enter`, the caller must still call
 //!   [`Store::leave`] for the claim.
 
+use std::any::Any;
 use std::fmt;
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -51,7 +52,7 @@ use crate::property::{Properties, Property};
 
 /// A lock service. `Display` and `Debug` show its name without the password.
 #[async_trait]
-pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
+pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + Any {
     /// Returns the store's capabilities, without I/O.
     ///
     /// Some depend on the connection, for example on whether it goes through a pooler. These have

@@ -17,8 +17,8 @@ use crate::limiter::Limiters;
 use crate::metrics::KeyGroups;
 use crate::recorder::{Recorder, Scope};
 use crate::session::{Background, Handle, Settings, WatchSettings};
-use crate::stores;
 use crate::stores::gate::Gates;
+use crate::stores::{self, Memory};
 use crate::why::name_inside;
 
 /// Configures and creates a [`Client`]. Each method documents its default.
@@ -324,6 +324,11 @@ impl ClientBuilder {
         let ended = all.map(|handle| handle.ended()).collect();
         let own = writing.map(|handles| Recorder::new(Arc::clone(&store), &handles, scope));
         let (hot_keys, recorder) = (Arc::default(), own.or(self.recorder));
+        if let Some(memory) = Memory::behind(Background::wrapped(store.as_ref())) {
+            memory.register(&handles[0].shared);
+            memory.register(&limiters);
+            recorder.as_ref().inspect(|recorder| memory.register(recorder));
+        }
         Ok(Client { store, handles, ended, limiters, hot_keys, recorder, operator: None })
     }
 

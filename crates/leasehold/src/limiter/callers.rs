@@ -248,6 +248,15 @@ impl Callers {
         state.refund_waiters.clear();
     }
 
+    /// Forgets the cached permits, and everything that is known about the store. Queued calls stay.
+    pub(super) fn forget(&self) {
+        let fresh = Self::new(Arc::clone(&self.store), self.key.clone(), self.quota).state;
+        let mut state = self.state.lock();
+        let old = std::mem::replace(&mut *state, fresh.into_inner());
+        (state.queue, state.served) = (old.queue, old.served);
+        self.changed.notify_one();
+    }
+
     /// Distributes the permits from an exchange that started at `began`.
     pub(super) fn settle(&self, began: Moment, drawn: &Drawn) {
         let now = clock::now();

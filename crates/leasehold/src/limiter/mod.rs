@@ -23,6 +23,7 @@ use crate::clock;
 use crate::metrics::{self, KeyGroups};
 use crate::records;
 use crate::stores::gate::Gate;
+use crate::stores::memory::{ClientState, Disruption};
 
 pub use callers::Away;
 use callers::Callers;
@@ -302,6 +303,12 @@ impl Limiters {
         let shared = Arc::new(callers);
         known.insert((key, quota), Arc::downgrade(&shared));
         shared
+    }
+}
+
+impl ClientState for Limiters {
+    fn disrupt(&self, _: Disruption) {
+        self.known.lock().values().filter_map(Weak::upgrade).for_each(|callers| callers.forget());
     }
 }
 

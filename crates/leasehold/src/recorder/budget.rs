@@ -191,6 +191,10 @@ impl Budget {
         )
     }
 
+    pub(super) fn discard(&self) {
+        *self.state.lock() = BudgetState::default();
+    }
+
     pub(super) fn note_store_full(&self) {
         self.state.lock().store_full_until = clock::now() + CACHE_TTL;
     }

@@ -32,6 +32,7 @@ use self::writer::{Backlog, MAX_PENDING_KEYS, Writer, WriterState};
 use crate::clock;
 use crate::records::millis;
 use crate::session::{Entry, Handle, Hold};
+use crate::stores::memory::{ClientState, Disruption};
 
 /// The start of a hold is written after this delay, so that a short hold's start and end share one
 /// write.
@@ -249,6 +250,14 @@ impl Recorder {
             if tokio::time::timeout(end.since(clock::now()), progress).await.is_err() {
                 return;
             }
+        }
+    }
+}
+
+impl ClientState for Recorder {
+    fn disrupt(&self, disruption: Disruption) {
+        if disruption == Disruption::Reset {
+            self.0.discard_all();
         }
     }
 }

@@ -96,6 +96,11 @@ impl Reporter {
         self.outbox.lock().keys.remove(key);
     }
 
+    pub(super) fn discard(&self) {
+        let mut outbox = self.outbox.lock();
+        (outbox.changes, outbox.keys, outbox.has_a_gap) = (Vec::new(), BTreeMap::new(), false);
+    }
+
     pub(super) fn expedite(&self, until: Moment) {
         self.outbox.lock().urgent_until = until;
         self.wake.notify_one();

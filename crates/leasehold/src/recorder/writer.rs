@@ -164,6 +164,19 @@ impl Writer {
         self.shards.get(self.store.shard_of(key)).unwrap_or(&self.shards[0])
     }
 
+    /// Discards all pending updates and cached records, because the store was emptied.
+    pub(super) fn discard_all(&self) {
+        for backlog in self.state.lock().keys.values_mut() {
+            backlog.updates = PendingUpdates::default();
+            (backlog.paid, backlog.failures) = (Moment::ORIGIN, 0);
+            backlog.wake.notify_one();
+        }
+        for shard in &self.shards {
+            shard.budget.discard();
+            shard.reporter.discard();
+        }
+    }
+
     /// Applies `change` to the key's backlog and starts its task if necessary, without I/O.
     /// `is_end` doubles `MAX_PENDING_KEYS`, because a hold whose end is dropped looks like a dead
     /// holder.

@@ -6,6 +6,7 @@
 //! runtime that created it is running. Every request is therefore polled in the context of this
 //! thread's runtime, which then owns the store's sockets and tasks.
 
+use std::any::Any;
 use std::fmt;
 use std::future::{pending, poll_fn};
 use std::num::NonZeroU32;
@@ -73,6 +74,12 @@ impl Background {
 
     pub(crate) fn wrap(&self, store: Arc<dyn Store>) -> Arc<dyn Store> {
         Arc::new(BackgroundStore { store, background: self.clone() })
+    }
+
+    /// Returns the store that was passed to [`Background::wrap`], or else `store` itself.
+    pub(crate) fn wrapped(store: &dyn Store) -> &dyn Store {
+        let wrapper = (store as &dyn Any).downcast_ref::<BackgroundStore>();
+        wrapper.map_or(store, |wrapper| Self::wrapped(wrapper.store.as_ref()))
     }
 }
 

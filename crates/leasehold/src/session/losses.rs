@@ -8,6 +8,7 @@ use futures::{Stream, StreamExt as _};
 
 use super::reporter::report;
 use super::{Entry, Shared};
+use crate::stores::memory::{ClientState, Disruption};
 use crate::{clock, metrics};
 
 // The causes are label values of `leasehold_losses_total`, so their wording must not change.
@@ -53,6 +54,25 @@ pub(super) fn lose(shared: &Shared, entries: &[Arc<Entry>], cause: &'static str)
             }
         }
     });
+}
+
+impl ClientState for Shared {
+    fn disrupt(&self, disruption: Disruption) {
+        let cause = match disruption {
+            Disruption::Reset => GONE_FROM_STORE,
+            Disruption::OutageStart => NOT_RENEWED,
+            Disruption::OutageEnd => return self.waiting.record_success(),
+        };
+        let mut state = self.state.lock();
+        // The next request opens a new session.
+        state.open = None;
+        let entries = state.entries.extract(|_| true);
+        drop(state);
+        lose(self, &entries, cause);
+        if disruption == Disruption::Reset {
+            self.waiting.record_success();
+        }
+    }
 }
 
 /// When a client closes, keeps its locks until all blocks have returned. A block may be unable to

@@ -1,5 +1,7 @@
 #![doc = include_str!("memory.md")]
 
+mod disruptions;
+
 use std::fmt;
 use std::num::NonZeroU32;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,6 +22,8 @@ use leasehold_store::random;
 use leasehold_store::store::{Examine, Guarantees, LeaseScope, Store};
 use leasehold_store::text;
 
+use self::disruptions::Disruptions;
+pub(crate) use self::disruptions::{ClientState, Disruption};
 use crate::clock;
 
 /// See the module documentation for conditions and missing properties.
@@ -60,6 +64,8 @@ pub struct Memory {
 struct MemoryState {
     table: Mutex<Table>,
     mailbox: Mailbox,
+    /// Only changed while `table` is locked, except to register a client.
+    disruptions: parking_lot::Mutex<Disruptions>,
 }
 
 impl Memory {
@@ -84,8 +90,14 @@ impl Memory {
     }
 
     /// Runs one table operation, and wakes the claims that it granted.
-    fn step<T>(&self, step: impl FnOnce(&mut Table) -> T) -> T {
+    fn step<T>(
+        &self,
+        attempt: &'static str,
+        key: Option<&Key>,
+        step: impl FnOnce(&mut Table) -> T,
+    ) -> Result<T> {
         let mut table = self.table();
+        self.ensure_reachable(attempt, key)?;
         let outcome = if clock::is_simulated() {
             step(&mut table) // a seeded run must not depend on other stores
         } else {
@@ -102,7 +114,7 @@ impl Memory {
         for claim in woken {
             self.shared.mailbox.tell(claim, None);
         }
-        outcome
+        Ok(outcome)
     }
 
     fn table(&self) -> MutexGuard<'_, Table> {
@@ -130,30 +142,34 @@ impl Store for Memory {
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
         self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
         let session = SessionId::new(&random::token()?);
+        let open = |table: &mut Table| table.open(clock::now(), session.clone(), terms.clone());
+        self.step("open a session", None, open)?;
         self.shared.mailbox.expect_session(&session);
-        self.step(|table| table.open(clock::now(), session.clone(), terms.clone()));
         Ok(session)
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         let roll: Vec<ClaimId> = roll.iter().map(|claim| claim.id).collect();
-        Ok(self.step(|table| table.renew(clock::now(), session, &roll)))
+        self.step("renew the session", None, |table| table.renew(clock::now(), session, &roll))
     }
 
     async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
-        Ok(self.step(|table| table.shorten(clock::now(), session, claim)))
+        self.step("wait for", Some(&claim.key), |table| table.shorten(clock::now(), session, claim))
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {
-        self.step(|table| table.close(clock::now(), session));
+        self.step("close the session", None, |table| table.close(clock::now(), session))?;
         self.shared.mailbox.forget_session(session);
         Ok(())
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
         self.shared.mailbox.expect(claim.id);
-        let place = self.step(|table| table.enter(clock::now(), session, claim, enter));
-        let place = place.map_err(|rejection| Error::no_entry(claim, rejection).at(self));
+        let place = self.step("lock", Some(&claim.key), |table| {
+            let place = table.enter(clock::now(), session, claim, enter);
+            place.map_err(|rejection| Error::no_entry(claim, rejection).at(self))
+        });
+        let place = place.flatten();
         if !matches!(place, Ok(Place::Waiting(_))) {
             self.shared.mailbox.forget(claim.id);
         }
@@ -161,7 +177,8 @@ impl Store for Memory {
     }
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
-        self.step(|table| table.enter_all(clock::now(), session, claims))
+        let key = claims.first().map(|claim| &claim.key);
+        self.step("lock", key, |table| table.enter_all(clock::now(), session, claims))?
             .map_err(|(at, rejection)| Error::no_entry(&claims[at], rejection).at(self))
     }
 
@@ -174,13 +191,15 @@ impl Store for Memory {
     }
 
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
-        let left = self.step(|table| table.leave(clock::now(), session, claim));
+        let left = self
+            .step("release", Some(&claim.key), |table| table.leave(clock::now(), session, claim));
         self.shared.mailbox.forget(claim.id);
-        Ok(left)
+        left
     }
 
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
-        Ok(self.step(|table| table.amend(clock::now(), session, claim)))
+        let amend = |table: &mut Table| table.amend(clock::now(), session, claim);
+        self.step("modify the hold on", Some(&claim.key), amend)
     }
 
     async fn reserve(
@@ -189,60 +208,65 @@ impl Store for Memory {
         claim: &Claim,
         count: NonZeroU32,
     ) -> Result<Option<Fences>> {
-        Ok(self.step(|table| table.reserve(clock::now(), session, claim, count)))
+        let reserve = |table: &mut Table| table.reserve(clock::now(), session, claim, count);
+        self.step("reserve fencing tokens for", Some(&claim.key), reserve)
     }
 
     async fn read(&self, key: &Key) -> Result<Reading> {
-        let written = self.step(|table| table.read(clock::now(), key));
+        let written =
+            self.step("read the record of", Some(key), |table| table.read(clock::now(), key))?;
         Ok(Reading { written, at: Some(clock::wall()) })
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
-        Ok(self.step(|table| table.write(clock::now(), key, provided, record)))
+        let write = |table: &mut Table| table.write(clock::now(), key, provided, record);
+        self.step("write the record of", Some(key), write)
     }
 
     async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
-        Ok(self.step(|table| table.take(clock::now(), key, order, clock::wall())))
+        self.step("limit", Some(key), |table| table.take(clock::now(), key, order, clock::wall()))
     }
 
     async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
-        Ok(self.table().records(clock::now(), prefix))
+        self.step("list the records", None, |table| table.records(clock::now(), prefix))
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        Ok(self.notify_revoked(*claim, self.step(|table| table.revoke(clock::now(), key, *claim))))
+        let revoke = |table: &mut Table| table.revoke(clock::now(), key, *claim);
+        Ok(self.notify_revoked(*claim, self.step("break", Some(key), revoke)?))
     }
 
     async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        let owner = self.step(|table| table.revoke_waiter(clock::now(), key, *claim));
-        Ok(self.notify_revoked(*claim, owner))
+        let revoke = |table: &mut Table| table.revoke_waiter(clock::now(), key, *claim);
+        Ok(self.notify_revoked(*claim, self.step("remove a waiter for", Some(key), revoke)?))
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
-        Ok(self.step(|table| table.inspect(clock::now(), key)))
+        self.step("inspect", Some(key), |table| table.inspect(clock::now(), key))
     }
 
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
-        Ok(self.table().is_awaited(key))
+        self.step("look for waiters of", Some(key), |table| table.is_awaited(key))
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
-        Ok(self.step(|table| table.keys(clock::now(), prefix)))
+        self.step("list the keys", None, |table| table.keys(clock::now(), prefix))
     }
 
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
-        Ok(self.step(|table| {
+        self.step("list the keys", None, |table| {
             let now = clock::now();
             let mut keys = table.keys(now, prefix);
             keys.retain(|key| !table.inspect(now, key).waiters.is_empty());
             keys
-        }))
+        })
     }
 }
 
 #[async_trait]
 impl Examine for Memory {
     async fn examine(&self, _ttl: Duration) -> Result<Examination> {
+        self.ensure_reachable("examine the store", None)?;
         let mut found = Examination::default();
         found.add(
             Finding::warning(
