@@ -19,7 +19,11 @@ impl Engine {
     pub(crate) async fn inspect(&self, key: &str) -> Result<Value> {
         let (key, store) = (parse_key(key)?, self.reader.store());
         Ok(json!(
-            with_timeout(ANSWER, Inspection::read(store, &key, usize::MAX, Party::shown)).await?
+            with_timeout(
+                ANSWER,
+                Inspection::read(store, &key, usize::MAX, |party, _| Party::shown(party))
+            )
+            .await?
         ))
     }
 

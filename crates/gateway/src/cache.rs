@@ -54,6 +54,7 @@ pub(crate) struct Cache {
     contention: SlowCachedQuery<Contention>,
     scan: SlowCachedQuery<Scan>,
     leaders: SlowCachedQuery<Leaders>,
+    probe: CachedQuery<Option<Duration>>,
     /// When the last successful [`Self::ping`] query started.
     last_ping: Mutex<Option<Moment>>,
 }
@@ -103,6 +104,7 @@ impl Cache {
             contention: SlowCachedQuery::default(),
             scan: SlowCachedQuery::default(),
             leaders: SlowCachedQuery::default(),
+            probe: CachedQuery::default(),
             last_ping: Mutex::default(),
         }
     }
@@ -114,22 +116,17 @@ impl Cache {
         if last_ping.is_some_and(|started_at| called_at.since(started_at) < PING_MAX_AGE) {
             return Ok(());
         }
-        let key = Key::new("leasehold-readyz").map_err(|error| {
-            Error::new(ErrorKind::Invalid, "query the store", error.to_string())
-        })?;
         let started_at = clock::now();
-        self.sessions.client.store().inspect(&key).await?;
+        self.sessions.client.store().inspect(&probe_key()?).await?;
         *last_ping = Some(started_at);
         Ok(())
     }
 
-    /// Checks that the store is reachable. A permission error passes, because the store's user may
-    /// only have access to some keys.
-    pub(crate) async fn check_reachable(&self) -> leasehold::Result<()> {
-        match self.ping().await {
-            Err(error) if error.kind() == ErrorKind::Denied => Ok(()),
-            result => result,
-        }
+    /// Checks that every shard is reachable, and returns the longest remaining quarantine. A
+    /// permission error passes, because the store's user may only have access to some keys.
+    pub(crate) async fn probe(&self) -> leasehold::Result<Option<Duration>> {
+        let probing = probe(Arc::clone(self.sessions.client.store()));
+        Ok(*self.probe.get_or_query(PING_MAX_AGE, probing).await?)
     }
 
     /// Lists the keys with a holder or a waiter. Only those under `prefix` are guaranteed to be
@@ -213,6 +210,26 @@ impl Cache {
         let examining = async move { Ok::<_, Error>((clock::now(), client.examine("").await?)) };
         self.health.get_or_query(HEALTH_MAX_AGE, examining).await
     }
+}
+
+fn probe_key() -> leasehold::Result<Key> {
+    Key::new("leasehold-readyz")
+        .map_err(|error| Error::new(ErrorKind::Invalid, "query the store", error.to_string()))
+}
+
+async fn probe(store: Arc<dyn Store>) -> leasehold::Result<Option<Duration>> {
+    let (key, shards) = (probe_key()?, store.shards());
+    let shards = if shards.is_empty() { vec![store] } else { shards };
+    let reads: Vec<_> = shards.iter().map(|shard| shard.head(&key, 1)).collect();
+    let mut quarantine = None;
+    for read in futures::future::join_all(reads).await {
+        match read {
+            Ok(head) => quarantine = quarantine.max(head.line.quarantine),
+            Err(error) if error.kind() == ErrorKind::Denied => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(quarantine)
 }
 
 async fn list_keys(store: Arc<dyn Store>, prefix: String) -> leasehold::Result<KeyList> {

@@ -11,6 +11,7 @@ mod job_metrics;
 mod jobs;
 mod limits;
 mod lines;
+mod listing;
 mod locks;
 pub(crate) mod metrics;
 mod nesting;
@@ -64,6 +65,8 @@ fn documented_routes() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(idempotency::finish))
         .routes(routes!(limits::list))
         .routes(routes!(limits::take))
+        .routes(routes!(listing::inspect_many))
+        .routes(routes!(listing::identity))
         .routes(routes!(operator::why))
         .routes(routes!(operator::advise))
         .routes(routes!(operator::r#break))
@@ -80,6 +83,7 @@ fn documented_routes() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(jobs::end))
         .routes(routes!(pauses::pause))
         .routes(routes!(pauses::resume))
+        .routes(routes!(retries::show))
         .routes(routes!(retries::retry))
         // The routes below take query parameters, or ignore them as Dapr does.
         .route_layer(middleware::from_fn(input::reject_query))

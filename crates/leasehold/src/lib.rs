@@ -85,7 +85,9 @@ pub mod internal {
     pub use leasehold_core::job::WorkEnd;
     pub use leasehold_store::input;
 
+    pub use crate::job::JobDetails;
     pub use crate::job::TurnInfo;
+    pub use crate::operator::conditional::{job_details, lift_freeze, resume_if, retry_run};
     pub use crate::operator::incidents::{RECORDING_STARTED, UNRECORDED};
     pub use crate::recorder::redact::redacted;
     pub use crate::session::inspect_after;

@@ -29,6 +29,10 @@ pub use self::values::{NAMES_SPAN, millis, millis_up, names_span};
 /// A holder or a waiter.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, ToSchema)]
 pub struct Party {
+    /// Identifies this hold or freeze for `break` and `unfreeze`. Only set where the gateway lists
+    /// a key's holders and waiters.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id: Option<String>,
     /// Its name, or an empty string if unknown.
     owner: String,
     /// Its note. Empty if the note only identifies a trace span.
@@ -72,6 +76,7 @@ impl Party {
     #[must_use]
     pub fn new(party: &leasehold::Party, note: String) -> Self {
         Self {
+            id: None,
             owner: party.owner.as_str().to_owned(),
             note,
             fence: party.fence.map(Fence::get),
@@ -85,7 +90,8 @@ impl Party {
         }
     }
 
-    /// The inverse of [`Party::new`]. The JSON has no claim id, so a leasehold client gets a blank one.
+    /// The inverse of [`Party::new`]. The JSON has no claim id, so a leasehold client gets its
+    /// `id` instead, or a blank one.
     #[must_use]
     pub fn read(self) -> leasehold::Party {
         let left = self.left_ms.map(Duration::from_millis);
@@ -94,12 +100,19 @@ impl Party {
             return it;
         }
         let mut party = leasehold::Party::new(self.units, self.limit);
-        party.claim = (!self.foreign).then(|| ClaimId::from_random([0; 16]));
+        let id = self.id.as_deref().and_then(ClaimId::from_hex);
+        party.claim = (!self.foreign).then(|| id.unwrap_or(ClaimId::from_random([0; 16])));
         [party.owner, party.note] =
             [self.owner, self.note].map(|it| Note::new(&it).unwrap_or_default());
         party.fence = self.fence.map(Fence::new);
         (party.age, party.left) = (self.age_ms.map(Duration::from_millis), left);
         party
+    }
+
+    /// Sets the id, which must not reveal the claim's own id.
+    #[must_use]
+    pub fn with_id(self, id: Option<String>) -> Self {
+        Self { id, ..self }
     }
 
     /// Sets the holder's lease length.

@@ -45,7 +45,7 @@ pub use implicit_store::{IMPLICIT_VARIABLE, StoreUse};
 pub use job_controls::{PauseChange, PauseRequest, Retry, RetryRequest, resume};
 pub use jobs::{JobAnswer, JobRequest, RunInfo};
 pub use locks::{Ended, Granted, LockRequest, OnDeadlock, Within, objects, release};
-pub use operator::{BreakRequest, ForeignHolder, HistoryRequest, Inspection, record_of};
+pub use operator::{BreakRequest, ForeignHolder, HistoryRequest, Inspection, ListedKey, record_of};
 pub use origin::{Environment, Origin, SettingError, Sourced, process_environment};
 pub use problem::{ANSWER, ErrorCodes, Kind};
 pub use rates::{RateRequest, take_within};

@@ -4,9 +4,12 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::json::{History, Party};
+use crate::json::{Callers, History, Party, millis_up};
+use leasehold::internal::Contention;
 use leasehold::store::Store;
-use leasehold::{Error, ErrorKind, Key, KeyHistory, Line, LineHead, Note, Property, Result};
+use leasehold::{
+    Client, Error, ErrorKind, Key, KeyHistory, Line, LineHead, Note, Property, Result,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use utoipa::{IntoParams, ToSchema};
@@ -38,21 +41,53 @@ pub struct Inspection {
 }
 
 impl Inspection {
-    /// Reads up to `most` holders and `most` waiters of a key. `show` converts each holder to JSON.
+    /// Reads up to `most` holders and `most` waiters of a key. `show` converts each to JSON, and
+    /// is told whether it is a holder.
     pub async fn read(
         store: &Arc<dyn Store>,
         key: &Key,
         most: usize,
-        show: impl Fn(&leasehold::Party) -> Party,
+        show: impl Fn(&leasehold::Party, bool) -> Party,
     ) -> Result<Self> {
         let (LineHead { line, more_holders, more_waiters }, record) =
             futures::try_join!(store.head(key, most), record_of(store, key))?;
-        let holders = line.holders.iter().map(show).collect();
-        let waiters = line.waiters.iter().map(Party::shown).collect();
-        let (key, quarantine_ms) = (key.to_string(), line.quarantine.map(crate::json::millis_up));
+        let holders = line.holders.iter().map(|holder| show(holder, true)).collect();
+        let waiters = line.waiters.iter().map(|waiter| show(waiter, false)).collect();
+        let (key, quarantine_ms) = (key.to_string(), line.quarantine.map(millis_up));
         let format = record.as_ref().and_then(|record| record["leasehold"].as_str());
         let done = format.is_some_and(|it| it.starts_with("idempotency/")).then_some(true);
         Ok(Self { key, holders, waiters, more_holders, more_waiters, quarantine_ms, done, record })
+    }
+}
+
+/// A key as `leasehold ls --long` shows it.
+#[derive(Debug)]
+pub struct ListedKey {
+    /// The holders and waiters.
+    pub head: LineHead,
+    /// Whether the key is a completed idempotency key.
+    pub is_done: bool,
+    /// The waiting callers by owner. Empty if waiters were omitted and no client reports callers.
+    pub callers: Vec<Callers>,
+}
+
+impl ListedKey {
+    /// Reads up to `most` holders and `most` waiters of a key, usually with one store request.
+    pub async fn read(
+        client: &Client,
+        contention: &Contention,
+        key: &Key,
+        most: usize,
+    ) -> Result<Self> {
+        let head = client.store().head(key, most).await?;
+        // An idempotency key may have been completed since it was listed.
+        let is_done = head.line.holders.is_empty() && client.is_done(key).await?;
+        let callers = match contention.queued(key) {
+            _ if head.more_waiters == 0 => contention.callers(key, &head.line),
+            Some(_) => contention.callers(key, &client.store().inspect(key).await?),
+            None => Vec::new(),
+        };
+        Ok(Self { head, is_done, callers: callers.iter().map(Into::into).collect() })
     }
 }
 

@@ -38,6 +38,7 @@ pub enum Kind {
     InProgress,
     PayloadMismatch,
     Superseded,
+    Changed,
     Lost,
     Stale,
     Exceeded,
@@ -79,6 +80,7 @@ impl Kind {
                 (422, page!("payload-mismatch"), "The id was used with a different payload")
             }
             Self::Superseded => (409, page!("superseded"), "Superseded by a newer request"),
+            Self::Changed => (409, page!("changed"), "The state has changed"),
             Self::Lost => (410, page!("lost"), "The hold was lost"),
             Self::Stale => (410, page!("stale"), "Stale fencing token"),
             Self::Exceeded => (429, page!("exceeded"), "Rate limit exceeded"),

@@ -220,6 +220,9 @@ impl Schema {
         ] {
             add(self);
         }
+        // Only the gateway's routes accept a party's id.
+        let party = self.types.get_mut("Party").unwrap();
+        party["properties"].as_object_mut().unwrap().remove("id");
     }
 }
 

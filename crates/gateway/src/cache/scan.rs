@@ -14,7 +14,7 @@ use crate::cache::reading::read_within_budget;
 use crate::holds::leases;
 use crate::holds::sessions::Sessions;
 
-const MAX_PARTIES_PER_KEY: usize = 32;
+pub(crate) const MAX_PARTIES_PER_KEY: usize = 32;
 
 #[derive(Debug)]
 pub(crate) struct QueueSnapshot {

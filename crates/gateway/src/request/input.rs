@@ -54,6 +54,12 @@ pub(crate) fn key(text: &str) -> Result<Key, Problem> {
     Key::new(text).map_err(|error| Problem::new(Kind::Invalid, format!("invalid key: {error}")))
 }
 
+/// Prepares a search string for comparison with lowercase text. Surrounding whitespace, which is
+/// easily pasted along, would hide the key that the user is looking for.
+pub(crate) fn search_text(text: &str) -> String {
+    text.trim().to_lowercase()
+}
+
 /// The jobs to list.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
@@ -143,10 +149,11 @@ impl Lookup {
     }
 
     pub(crate) fn matching<'a>(&self, keys: &[&'a Key]) -> Vec<&'a Key> {
-        let search = self.search.to_lowercase();
+        let search = search_text(&self.search);
         let is_found = |key: &&&Key| {
             let key = key.as_str();
-            key.starts_with(&self.prefix) && key.to_lowercase().contains(&search)
+            key.starts_with(&self.prefix)
+                && (search.is_empty() || key.to_lowercase().contains(&search))
         };
         keys.iter().filter(is_found).copied().collect()
     }

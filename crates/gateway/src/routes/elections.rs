@@ -167,6 +167,7 @@ pub(crate) async fn list(
     caller: Caller,
     Params(lookup): Params<Lookup>,
 ) -> Result<Json<OfficePage>, Problem> {
+    caller.require_on_any_key(Verb::Read)?;
     if !gateway.client.store().guarantees().has(Property::Records) {
         let detail = "this store does not keep records, so elections cannot be distinguished from \
                       locks";

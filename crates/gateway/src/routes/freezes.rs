@@ -4,22 +4,28 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
+use leasehold::Key;
 use leasehold::internal::input::shown;
+use leasehold::internal::{inspect_after, lift_freeze};
 use leasehold_operations::{FreezeRequest, Frozen};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::gateway::Gateway;
-use crate::problem::Problem;
+use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{Input, Name};
+use crate::routes::operator::public_id;
 
-/// An empty object.
+/// The freeze to lift. Default: whichever the key has.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct UnfreezeRequest {}
+pub(crate) struct UnfreezeRequest {
+    /// Only lift the freeze with this `id`, from `GET /v1/locks/{key}`.
+    id: Option<String>,
+}
 
-/// A key that is not frozen.
+/// The result of lifting a freeze.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct Unfrozen {
     /// Whether the key was frozen before this request.
@@ -57,20 +63,53 @@ pub(crate) async fn freeze(
     post, path = "/v1/locks/{key}/unfreeze", tag = "locks",
     request_body = UnfreezeRequest,
     params(Name),
-    responses((status = 200, description = "The key is not frozen", body = Unfrozen)),
+    responses(
+        (status = 200, description = "The freeze has ended", body = Unfrozen),
+        (status = 409, description = "The key has a different freeze, which stays in place"),
+    ),
 )]
 pub(crate) async fn unfreeze(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
     Name(key): Name,
-    Input(UnfreezeRequest {}): Input<UnfreezeRequest>,
+    Input(UnfreezeRequest { id }): Input<UnfreezeRequest>,
 ) -> Result<Json<Unfrozen>, Problem> {
     caller.require(Verb::Break, &key)?;
-    let was_frozen = gateway
-        .call_store(gateway.client.on_behalf_of(&caller.name, "").unfreeze(key.clone()))
-        .await?;
+    let client = gateway.client.on_behalf_of(&caller.name, "");
+    let was_frozen = match id {
+        Some(id) => lift(&gateway, &client, &key, &id).await?,
+        None => gateway.call_store(client.unfreeze(key.clone())).await?,
+    };
     if was_frozen {
         tracing::warn!(caller = %shown(&caller.name), ?key, "lifted a freeze");
     }
     Ok(Json(Unfrozen { was_frozen }))
+}
+
+/// Lifts the freeze with this `id`. Fails if it has ended but the key has another freeze.
+async fn lift(
+    gateway: &Gateway,
+    client: &leasehold::Client,
+    key: &Key,
+    id: &str,
+) -> Result<bool, Problem> {
+    let read_freezes = || async {
+        let line = gateway.call_store(inspect_after(client.store().as_ref(), key, None)).await?;
+        let parties = line.holders.into_iter().chain(line.waiters);
+        Ok::<Vec<_>, Problem>(parties.filter(leasehold::Party::is_freeze).collect())
+    };
+    let freezes = read_freezes().await?;
+    if let Some(freeze) = freezes.iter().find(|it| public_id(it).as_deref() == Some(id))
+        && gateway.call_store(lift_freeze(client, key, freeze)).await?
+    {
+        return Ok(true);
+    }
+    let Some(other) = read_freezes().await?.pop() else { return Ok(false) };
+    let detail = format!(
+        "the freeze on {key:?} was replaced by {} ({}), so nothing was lifted. Check the new \
+         freeze first",
+        shown(other.owner.as_str()),
+        shown(other.note.as_str())
+    );
+    Err(Problem::new(Kind::Changed, detail))
 }

@@ -55,14 +55,14 @@ pub(crate) async fn read(gateway: &Gateway, caller: &Caller) -> String {
     }
     // Also check the store, because the cached jobs may predate an outage.
     let cache = &gateway.cache;
-    let reading = futures::future::try_join(cache.jobs(), cache.check_reachable());
+    let reading = futures::future::try_join(cache.jobs(), cache.probe());
     let jobs =
         tokio::time::timeout(READ_TIMEOUT, Box::pin(reading)).await.ok().and_then(Result::ok);
     let mut text = String::new();
     let one = |value: f64| [(String::new(), value)];
     let is_read = u8::from(jobs.is_some()).into();
     gauge(&mut text, "jobs_readable", "1 if the jobs could be read from the store", one(is_read));
-    if let Some((jobs, ())) = jobs {
+    if let Some((jobs, _)) = jobs {
         let is_complete = u8::from(jobs.list.is_complete()).into();
         gauge(&mut text, "jobs_complete", "1 if the job list is complete", one(is_complete));
         let help = "How long ago the gateway started reading the jobs";

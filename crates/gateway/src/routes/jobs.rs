@@ -17,7 +17,7 @@ use crate::holds::log::HoldKind;
 use crate::holds::sessions::UndeliveredGrant;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
-use crate::request::input::{Input, JobOrder, Name, Params, Wanted};
+use crate::request::input::{Input, JobOrder, Name, Params, Wanted, search_text};
 use crate::routes::locks;
 
 /// A list of jobs.
@@ -49,9 +49,10 @@ pub(crate) async fn list(
     caller: Caller,
     Params(Wanted { prefix, text, sort, skip, most }): Params<Wanted>,
 ) -> Result<Json<Jobs>, Problem> {
+    caller.require_on_any_key(Verb::Read)?;
     // Dashboards poll with this sort order, so it uses the cache.
     let all = gateway.call_store(gateway.cache.jobs_of(&prefix, sort == JobOrder::Health)).await?;
-    let text = text.to_lowercase();
+    let text = search_text(&text);
     let is_wanted = |job: &&JobStatus| {
         let version = if job.last.period_begins.is_some() { "" } else { job.last.period.as_str() };
         let (key, owner) = (job.key.as_str(), job.last.owner.as_str());

@@ -176,6 +176,7 @@ pub(crate) async fn list(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
 ) -> Result<Json<Rates>, Problem> {
+    caller.require_on_any_key(Verb::Read)?;
     let mut counted = gateway.limiters.lock().counted();
     counted.retain(|((key, _), _)| caller.can(Verb::Read, key.as_str()));
     // Keep the order stable when a key has several rates.

@@ -4,26 +4,30 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
 use futures::stream::{self, StreamExt};
 use leasehold::internal::Contention;
 use leasehold::{Key, LineHead, clock};
-use leasehold_operations::json::{Finding, Party, millis};
+use leasehold_operations::json::{Finding, Party, millis, millis_up};
 use leasehold_operations::record_of;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::cache::reading::{MAX_CONCURRENT_READS, collect_successful};
+use crate::cache::scan::MAX_PARTIES_PER_KEY;
 use crate::gateway::Gateway;
 use crate::holds::leases;
 use crate::problem::Problem;
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{LinesWanted, Params};
-use crate::routes::selection::{Selection, select};
+use crate::routes::selection::{Selection, callers_in, select};
 
 const MAX_GROUPS: usize = 20;
+/// An unreachable server must not hide the keys on other servers.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A page of keys with their queues.
 #[derive(Debug, Serialize, ToSchema)]
@@ -42,6 +46,9 @@ pub(crate) struct Page {
     is_complete: bool,
     /// The age of the oldest queue data used for `text`, `age` or `left`.
     age_ms: Option<u64>,
+    /// After a restart or failover, how much longer holders that the store has lost track of may
+    /// still be active. Their keys are missing from the page.
+    quarantine_ms: Option<u64>,
 }
 
 /// A group of keys with a common prefix.
@@ -86,6 +93,8 @@ pub(crate) struct Summary {
     callers: usize,
     /// The first holder.
     holder: Option<Party>,
+    /// Whether the key has a freeze, which may still be queued behind a holder.
+    is_frozen: bool,
 }
 
 /// Show the holders and waiters of many keys, with pagination
@@ -101,7 +110,13 @@ pub(crate) async fn lines(
     caller: Caller,
     Params(wanted): Params<LinesWanted>,
 ) -> Result<Json<Page>, Problem> {
-    let all = gateway.call_store(gateway.cache.keys("")).await?;
+    caller.require_on_any_key(Verb::Read)?;
+    // Also check the store, because the cached keys may predate an outage.
+    let (all, probed) = tokio::join!(
+        gateway.call_store(gateway.cache.keys("")),
+        tokio::time::timeout(PROBE_TIMEOUT, gateway.cache.probe()),
+    );
+    let (all, probed) = (all?, probed.ok().and_then(Result::ok));
     let readable = caller.readable(&all.keys);
     let lookup = wanted.lookup();
     let contention = gateway.cache.contention().await.unwrap_or_default();
@@ -115,8 +130,9 @@ pub(crate) async fn lines(
         .map(|key| summary(&gateway, key, &contention))
         .buffered(MAX_CONCURRENT_READS);
     let lines = gateway.call_store(collect_successful(reading)).await?;
-    let is_complete = is_complete && lines.len() == wanted_lines;
-    Ok(Json(Page { keys, found, groups, lines, is_complete, age_ms: age.map(millis) }))
+    let is_complete = is_complete && lines.len() == wanted_lines && probed.is_some();
+    let (age_ms, quarantine_ms) = (age.map(millis), probed.flatten().map(millis_up));
+    Ok(Json(Page { keys, found, groups, lines, is_complete, age_ms, quarantine_ms }))
 }
 
 async fn summary(
@@ -126,9 +142,9 @@ async fn summary(
 ) -> leasehold::Result<Summary> {
     let store = gateway.client.store();
     let (LineHead { line, more_holders, more_waiters }, record) =
-        futures::try_join!(store.head(&key, 1), record_of(store, &key))?;
+        futures::try_join!(store.head(&key, MAX_PARTIES_PER_KEY), record_of(store, &key))?;
     let kind = record.as_ref().and_then(|record| record["leasehold"].as_str());
-    let waiters = line.waiters.len() + more_waiters;
+    let waiters = callers_in(&line).count() + more_waiters;
     Ok(Summary {
         key: key.to_string(),
         record: kind.and_then(|kind| kind.split('/').next()).map(ToOwned::to_owned),
@@ -136,6 +152,7 @@ async fn summary(
         waiters,
         callers: waiters + contention.queued(&key).unwrap_or(0),
         holder: line.holders.first().map(|it| leases::to_json(it, gateway.sessions.lease_of(it))),
+        is_frozen: line.holders.iter().chain(&line.waiters).any(leasehold::Party::is_freeze),
     })
 }
 
@@ -150,12 +167,16 @@ pub(crate) struct Health {
     age_ms: u64,
     /// The findings, most severe first.
     findings: Vec<Finding>,
+    /// How much longer the store grants no locks after a restart or failover, which may be more
+    /// recent than the findings.
+    quarantine_ms: Option<u64>,
 }
 
 /// Check the store's health
 ///
 /// Returns the result of `leasehold doctor` for the gateway's TTL. It may be 30 seconds old, or
-/// older if the check is slow. Requires the `read` permission for all keys.
+/// older if the check is slow, but the request fails as soon as the store is unreachable. Requires
+/// the `read` permission for all keys.
 #[utoipa::path(
     get, path = "/v1/health", tag = "operators",
     responses((status = 200, description = "The findings", body = Health)),
@@ -165,6 +186,7 @@ pub(crate) async fn health(
     caller: Caller,
 ) -> Result<Json<Health>, Problem> {
     caller.require_on_all_keys(Verb::Read)?;
+    let quarantine = gateway.call_store(gateway.cache.probe()).await?;
     let examined = gateway.call_store(gateway.cache.health()).await?;
     let (began, found) = &*examined;
     Ok(Json(Health {
@@ -172,6 +194,7 @@ pub(crate) async fn health(
         worst: found.worst().as_str(),
         age_ms: millis(clock::now().since(*began)),
         findings: found.findings.iter().map(Into::into).collect(),
+        quarantine_ms: quarantine.map(millis_up),
     }))
 }
 

@@ -5,16 +5,25 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::State;
 use leasehold::internal::input::shown;
+use leasehold::store::ClaimId;
 use leasehold_operations::json::{Advice, Party, Why};
 use leasehold_operations::{BreakRequest, Inspection};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 use utoipa::ToSchema;
 
 use crate::gateway::Gateway;
 use crate::holds::leases;
-use crate::problem::Problem;
+use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{Extent, Input, Lookup, Name, Params};
+
+/// The id by which an operator refers to a hold or freeze. It is a hash, because the claim's own id
+/// is enough to release the hold.
+pub(crate) fn public_id(party: &leasehold::Party) -> Option<String> {
+    let hash = Sha256::digest(party.claim?.as_bytes());
+    Some(ClaimId::from_random(*hash.first_chunk()?).to_hex())
+}
 
 /// A list of keys.
 #[derive(Debug, Serialize, ToSchema)]
@@ -37,6 +46,7 @@ pub(crate) async fn list(
     caller: Caller,
     Params(lookup): Params<Lookup>,
 ) -> Result<Json<Keys>, Problem> {
+    caller.require_on_any_key(Verb::Read)?;
     let all = gateway.call_store(gateway.cache.keys(&lookup.prefix)).await?;
     let (found, shown) = lookup.page(&caller.readable(&all.keys));
     Ok(Json(Keys { found, keys: shown.iter().map(ToString::to_string).collect() }))
@@ -57,14 +67,12 @@ pub(crate) async fn inspect(
     Params(Extent { most }): Params<Extent>,
 ) -> Result<Json<Inspection>, Problem> {
     caller.require(Verb::Read, &key)?;
-    let with_lease =
-        |holder: &leasehold::Party| leases::to_json(holder, gateway.sessions.lease_of(holder));
+    let show = |party: &leasehold::Party, is_holder: bool| {
+        let lease = if is_holder { gateway.sessions.lease_of(party) } else { None };
+        leases::to_json(party, lease).with_id(public_id(party))
+    };
     let most = most.unwrap_or(usize::MAX).max(1);
-    Ok(Json(
-        gateway
-            .call_store(Inspection::read(gateway.client.store(), &key, most, with_lease))
-            .await?,
-    ))
+    Ok(Json(gateway.call_store(Inspection::read(gateway.client.store(), &key, most, show)).await?))
 }
 
 /// Explain what is blocking a key
@@ -83,17 +91,27 @@ pub(crate) async fn why(
     Name(key): Name,
 ) -> Result<Json<Why>, Problem> {
     caller.require(Verb::Read, &key)?;
-    let others = gateway.call_store(gateway.cache.wait_graph()).await?;
-    let readable = others.only(|key| caller.can(Verb::Read, key.as_str()));
-    let mut why =
-        gateway.call_store(readable.why_now(gateway.client.store().as_ref(), &key)).await?;
+    let (mut why, is_complete) = follow_waits(&gateway, &caller, &key).await?;
     let line = gateway.call_store(gateway.client.store().inspect(&key)).await?;
     let callers = gateway.cache.contention().await.unwrap_or_default().callers(&key, &line);
     why.greatest_sequence = gateway.call_store(gateway.client.greatest_sequence(&key)).await?;
     why.is_done = gateway.call_store(gateway.client.is_done(&key)).await?;
     let job = gateway.call_store(gateway.client.job_status(key)).await?;
-    let why = Why::new(&why, Party::shown, Some(others.are_complete));
+    let why = Why::new(&why, Party::shown, Some(is_complete));
     Ok(Json(why.with_callers(&callers).with_job(job)))
+}
+
+/// Follows the waits from `key` through the keys that the caller may read. Also returns whether all
+/// queues could be read.
+async fn follow_waits(
+    gateway: &Gateway,
+    caller: &Caller,
+    key: &leasehold::Key,
+) -> leasehold::Result<(leasehold::Why, bool)> {
+    let others = gateway.call_store(gateway.cache.wait_graph()).await?;
+    let readable = others.only(|key| caller.can(Verb::Read, key.as_str()));
+    let why = gateway.call_store(readable.why_now(gateway.client.store().as_ref(), key)).await?;
+    Ok((why, others.are_complete))
 }
 
 /// Recommend a TTL for a lock
@@ -119,6 +137,21 @@ pub(crate) async fn advise(
     Ok(Json(Advice::new(&key, &seen, present, advised, &choices)))
 }
 
+/// The hold to break. Default: all current holds.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Break {
+    /// Only break the hold with this `id`, from `GET /v1/locks/{key}`.
+    id: Option<String>,
+    /// Only break holds with this fencing token, so that a later holder is not affected.
+    fence: Option<u64>,
+    /// If `true`, the request fails with `changed` unless the key is still part of a deadlock.
+    in_deadlock: Option<bool>,
+    /// The reason, recorded in the history and the gateway's log. At most 1024 bytes.
+    #[serde(default)]
+    reason: String,
+}
+
 /// The broken holds.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct Broken {
@@ -134,23 +167,37 @@ pub(crate) struct Broken {
 /// running, and only the fencing token distinguishes them.
 #[utoipa::path(
     post, path = "/v1/locks/{key}/break", tag = "operators", operation_id = "break",
-    request_body = BreakRequest,
+    request_body = Break,
     params(Name),
     responses(
         (status = 200, description = "The holds that were broken, if any", body = Broken),
+        (status = 409, description = "The key is no longer part of a deadlock"),
     ),
 )]
 pub(crate) async fn r#break(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
     Name(key): Name,
-    Input(body): Input<BreakRequest>,
+    Input(Break { id, fence, in_deadlock, reason }): Input<Break>,
 ) -> Result<Json<Broken>, Problem> {
     caller.require(Verb::Break, &key)?;
+    let body = BreakRequest { fence, reason };
     body.check()?;
+    if in_deadlock == Some(true) {
+        caller.require(Verb::Read, &key)?;
+        let (why, _) = Box::pin(follow_waits(&gateway, &caller, &key)).await?;
+        if !why.deadlock().iter().any(|link| link.key == key) {
+            let detail = format!(
+                "{key:?} is no longer known to be in a deadlock, so no hold was broken. Check its \
+                 holder again"
+            );
+            return Err(Problem::new(Kind::Changed, detail));
+        }
+    }
     let store = gateway.client.store();
-    let line =
+    let mut line =
         gateway.call_store(leasehold::internal::inspect_after(store.as_ref(), &key, None)).await?;
+    line.holders.retain(|holder| id.is_none() || public_id(holder) == id);
     let mut holders = Vec::new();
     for holder in body.chosen(&key, &line)? {
         if gateway

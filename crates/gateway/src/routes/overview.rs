@@ -11,7 +11,7 @@ use axum::Json;
 use axum::extract::State;
 use leasehold::internal::{Contention, WaitGraph};
 use leasehold::{Error, ErrorKind, Examination, JobHealth, JobStatus, Key, Line, Severity, clock};
-use leasehold_operations::json::{Callers, Deadlock, Finding, Job, Party, millis};
+use leasehold_operations::json::{Callers, Deadlock, Finding, Job, Party, Pause, millis};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -20,12 +20,14 @@ use crate::gateway::Gateway;
 use crate::holds::leases;
 use crate::problem::Problem;
 use crate::request::access::{Caller, Verb};
+use crate::routes::selection::callers_in;
 
 /// How long to wait for each section. A slower query keeps running for the next caller.
 const SECTION_TIMEOUT: Duration = Duration::from_secs(6);
 const MAX_PER_LIST: usize = 5;
 const MAX_HOLDERS: usize = 10;
 const MAX_FREEZES: usize = 20;
+const MAX_PAUSED_JOBS: usize = 20;
 const MAX_DATA_AGE: Duration = Duration::from_mins(5);
 const LONG_WAIT_THRESHOLD: Duration = Duration::from_mins(1);
 const LONG_QUEUE_THRESHOLD: usize = 10;
@@ -43,6 +45,12 @@ pub(crate) struct Overview {
     freezes: Vec<Freeze>,
     /// How many more keys are frozen.
     more_freezes: usize,
+    /// The first 20 paused jobs.
+    paused_jobs: Vec<PausedJob>,
+    /// How many more jobs are paused.
+    more_paused_jobs: usize,
+    /// The age of the oldest data about locks and jobs.
+    age_ms: u64,
     /// What the gateway could not read, and why. If this is not empty, `attention` includes a
     /// `store_away` or `incomplete` concern.
     unknown: Vec<String>,
@@ -148,6 +156,15 @@ impl Freeze {
     }
 }
 
+/// A paused job.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct PausedJob {
+    /// The key.
+    key: String,
+    /// The pause.
+    pause: Pause,
+}
+
 /// A key with waiters.
 #[derive(Debug, Clone, Serialize, ToSchema)]
 pub(crate) struct BusyLine {
@@ -181,8 +198,8 @@ impl BusyLine {
             holder: line.holders.first().map(Party::shown),
             holders: line.holders.iter().take(MAX_HOLDERS).map(Party::shown).collect(),
             more_holders: line.holders.len().max(seen).saturating_sub(MAX_HOLDERS),
-            waiters: line.waiters.len(),
-            waited_ms: line.waiters.iter().filter_map(|waiter| waiter.age).max().map(millis),
+            waiters: callers_in(line).count(),
+            waited_ms: callers_in(line).filter_map(|waiter| waiter.age).max().map(millis),
             callers: callers.iter().map(|it| it.count).sum(),
             longest_wait_ms: callers.iter().filter_map(|it| it.longest_wait).max().map(millis),
             callers_by_owner: callers.iter().take(MAX_PER_LIST).map(Into::into).collect(),
@@ -200,8 +217,9 @@ fn reported_lines(scan: &Scan, contention: &Contention) -> Vec<(Key, Line)> {
 /// Show what needs attention
 ///
 /// Reports deadlocks, late renewals, failed or missed jobs, elections without a leader, long waits,
-/// frozen keys and the findings of `leasehold doctor`. The data may be a few seconds old, or older if the store
-/// has a very large number of keys. Requires the `read` permission for at least some keys.
+/// frozen keys, paused jobs and the findings of `leasehold doctor`. The data may be a few seconds
+/// old, or older if the store has a very large number of keys. Requires the `read` permission for
+/// at least some keys.
 #[utoipa::path(
     get, path = "/v1/overview", tag = "operators",
     responses((status = 200, description = "The overview", body = Overview)),
@@ -215,7 +233,7 @@ pub(crate) async fn overview(
     let has_records = gateway.client.store().guarantees().has(leasehold::Property::Records);
     let (reached, keys, graph, contention, scan, jobs, offices, health) = tokio::join!(
         // Check the store, because the cached sections may predate an outage.
-        read_section(true, cache.check_reachable()),
+        read_section(true, cache.probe()),
         read_section(true, cache.keys("")),
         read_section(true, cache.wait_graph()),
         read_section(true, cache.contention()),
@@ -256,6 +274,7 @@ pub(crate) async fn overview(
         all.report_if_incomplete(graph.are_complete, "deadlocks and waits for some keys");
     }
     if let Some(scan) = all.part("late renewals and freezes", scan) {
+        all.age_ms = millis(scan.age());
         all.add_late(&scan, may_read);
         all.add_freezes(&scan, may_read);
         all.report_if_incomplete(
@@ -265,13 +284,14 @@ pub(crate) async fn overview(
     }
     if let Some(jobs) = all.part("the jobs", jobs) {
         all.add_jobs(&jobs.list.found.iter().filter(|job| may_read(&job.key)).collect::<Vec<_>>());
+        all.age_ms = all.age_ms.max(millis(jobs.age()));
         all.add_gaps("some jobs", &caller.gaps(&jobs.list.gaps, ""));
         all.report_if_incomplete(jobs.age() < MAX_DATA_AGE, "recent job runs");
     }
     if let Some(examined) = all.part("the store's health", health) {
         all.add_findings(&examined.1);
     }
-    all.add_unknown(reached.err());
+    all.add_unknown(reached.map(Option::flatten));
     // Only an outage or a deadlock ranks above an unsafe store.
     all.attention.sort_by_key(|concern| {
         let is_unsafe = concern.finding.is_some() && concern.severity == "danger";
@@ -314,9 +334,16 @@ impl Overview {
     }
 
     /// Reports unknown sections as a concern, because a monitor may only check the concerns.
-    fn add_unknown(&mut self, store_error: Option<Error>) {
+    fn add_unknown(&mut self, quarantine: leasehold::Result<Option<Duration>>) {
+        if let Ok(Some(left)) = quarantine {
+            self.unknown.push(format!(
+                "all holders: the store restarted or failed over, and may have lost track of some. \
+                 It grants no locks for {}s",
+                left.as_secs() + 1
+            ));
+        }
         let error =
-            store_error.map(|error| leasehold::internal::input::message(&error.to_string()));
+            quarantine.err().map(|error| leasehold::internal::input::message(&error.to_string()));
         let (kind, severity) = match &error {
             Some(_) => (ConcernKind::StoreAway, "danger"),
             None if self.unknown.is_empty() => return,
@@ -346,7 +373,7 @@ impl Overview {
             let concern = Concern::new(ConcernKind::Deadlock, &why.deadlock().first()?.key);
             Some(Concern { deadlock: Some(Deadlock::new(why, Party::shown)), ..concern })
         }));
-        self.counts.waiters = Some(graph.lines.values().map(|line| line.waiters.len()).sum());
+        self.counts.waiters = Some(graph.lines.values().flat_map(callers_in).count());
         let busy =
             graph.lines.iter().map(|(key, line)| (key, BusyLine::new(key, line, contention, scan)));
         let mut busy: Vec<_> = busy.collect();
@@ -391,6 +418,11 @@ impl Overview {
 
     fn add_jobs(&mut self, jobs: &[&JobStatus]) {
         self.counts.jobs = Some(jobs.len());
+        let mut paused = jobs.iter().filter_map(|job| {
+            Some(PausedJob { key: job.key.to_string(), pause: job.pause.clone()?.into() })
+        });
+        self.paused_jobs = paused.by_ref().take(MAX_PAUSED_JOBS).collect();
+        self.more_paused_jobs = paused.count();
         for (health, kind) in [
             (JobHealth::Failed, ConcernKind::FailedJob),
             (JobHealth::Overdue, ConcernKind::MissedJob),

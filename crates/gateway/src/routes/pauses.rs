@@ -5,19 +5,24 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::State;
 use leasehold::internal::input::shown;
+use leasehold::internal::{job_details, resume_if};
+use leasehold_operations::json::Pause;
 use leasehold_operations::{PauseChange, PauseRequest};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::gateway::Gateway;
-use crate::problem::Problem;
+use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{Input, Name};
 
-/// An empty object.
+/// The pause to end. Default: whichever the job has.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct ResumeWish {}
+pub(crate) struct ResumeWish {
+    /// Only end this pause, exactly as an earlier response described it.
+    pause: Option<Pause>,
+}
 
 /// Pause a job
 ///
@@ -50,19 +55,38 @@ pub(crate) async fn pause(
     post, path = "/v1/jobs/{key}/resume", tag = "jobs", operation_id = "resume_job",
     request_body = ResumeWish,
     params(Name),
-    responses((status = 200, description = "The job is not paused", body = PauseChange)),
+    responses(
+        (status = 200, description = "The job is not paused", body = PauseChange),
+        (status = 409, description = "The job has a different pause, which stays in place"),
+    ),
 )]
 pub(crate) async fn resume(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
     Name(key): Name,
-    Input(ResumeWish {}): Input<ResumeWish>,
+    Input(ResumeWish { pause }): Input<ResumeWish>,
 ) -> Result<Json<PauseChange>, Problem> {
     caller.require(Verb::Break, &key)?;
-    let resuming = leasehold_operations::resume(&gateway.client, &key, &caller.name);
-    let change = gateway.call_store(resuming).await?;
-    if change.pause.is_some() {
+    let client = gateway.client.on_behalf_of(&caller.name, "");
+    let is_meant = |it: &leasehold::Pause| {
+        pause.as_ref().is_none_or(|seen| {
+            (&seen.by, &seen.reason, seen.since, seen.until)
+                == (&it.by, &it.reason, it.since, it.until)
+        })
+    };
+    let ended = gateway.call_store(Box::pin(resume_if(&client, key.clone(), is_meant))).await?;
+    if ended.is_some() {
         tracing::warn!(caller = %shown(&caller.name), ?key, "resumed a job");
+    } else if pause.is_some()
+        && let Some(job) = gateway.call_store(job_details(&client, &key)).await?
+        && let Some(other) = job.status.pause
+    {
+        let detail = format!(
+            "{} has paused {key:?} again ({}), so it was not resumed. Check the new pause first",
+            shown(&other.by),
+            shown(&other.reason)
+        );
+        return Err(Problem::new(Kind::Changed, detail));
     }
-    Ok(Json(change))
+    Ok(Json(PauseChange { key: key.to_string(), pause: ended.map(Pause::from) }))
 }

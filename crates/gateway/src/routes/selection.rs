@@ -4,10 +4,10 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use leasehold::internal::Contention;
-use leasehold::{Key, Line, Moment, clock};
+use leasehold::{Key, Line, Moment, Party, clock};
 
 use crate::gateway::Gateway;
-use crate::request::input::{LineOrder, LinesWanted};
+use crate::request::input::{LineOrder, LinesWanted, search_text};
 
 pub(crate) struct Selection<'a> {
     pub(crate) keys: Vec<&'a Key>,
@@ -23,7 +23,7 @@ pub(crate) async fn select<'a>(
     wanted: &LinesWanted,
     contention: &Contention,
 ) -> leasehold::Result<Selection<'a>> {
-    let text = wanted.text.to_lowercase();
+    let text = search_text(&wanted.text);
     let is_by_time = matches!(wanted.sort, LineOrder::Age | LineOrder::Left);
     let needs_scan = is_by_time || !text.is_empty();
     let needs_waiters = wanted.waiting || wanted.sort == LineOrder::Waiters || !text.is_empty();
@@ -32,7 +32,7 @@ pub(crate) async fn select<'a>(
     let line = |key: &Key| awaited.as_ref()?.lines.get(key);
     let snapshot = |key: &Key| scan.as_ref()?.snapshots.get(key);
     let waiters = |key: &Key| {
-        line(key).map_or(0, |line| line.waiters.len()) + contention.queued(key).unwrap_or(0)
+        line(key).map_or(0, |line| callers_in(line).count()) + contention.queued(key).unwrap_or(0)
     };
     keys.retain(|key| {
         let mut lines = line(key).into_iter().chain(snapshot(key).map(|seen| &seen.line));
@@ -56,6 +56,11 @@ pub(crate) async fn select<'a>(
     let is_complete = awaited.as_ref().is_none_or(|awaited| awaited.are_complete)
         && scan.as_ref().is_none_or(|scan| scan.is_complete);
     Ok(Selection { keys, is_complete, age: scan.map(|scan| scan.age()) })
+}
+
+/// A line's waiters without any freeze, which also queues behind the holders.
+pub(crate) fn callers_in(line: &Line) -> impl Iterator<Item = &Party> {
+    line.waiters.iter().filter(|waiter| !waiter.is_freeze())
 }
 
 /// Whether any holder's or waiter's owner or note contains `text`, which must be lowercase.

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use futures::future::try_join_all;
-use leasehold_core::{Key, Note};
+use leasehold_core::{Fence, Key, Note};
 use leasehold_store::error::{ErrorKind, Result};
 
 use super::Client;
@@ -168,8 +168,15 @@ impl Client {
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
     ) -> Result<Option<Pause>> {
-        let key = self.key(key)?;
-        let ended = job::resume(self.handle_of(&key), &key).await?;
+        self.resume_if(self.key(key)?, |_| true).await
+    }
+
+    pub(crate) async fn resume_if(
+        &self,
+        key: Key,
+        is_meant: impl Fn(&Pause) -> bool,
+    ) -> Result<Option<Pause>> {
+        let ended = job::resume(self.handle_of(&key), &key, is_meant).await?;
         if ended.is_some() {
             self.record_action(ActionKind::Resume, &key).await;
         }
@@ -214,9 +221,20 @@ impl Client {
         reason: &str,
         version: Option<&str>,
     ) -> Result<Retry> {
-        let key = self.key(key)?;
+        self.retry_run(self.key(key)?, by, reason, version, None).await
+    }
+
+    pub(crate) async fn retry_run(
+        &self,
+        key: Key,
+        by: &str,
+        reason: &str,
+        version: Option<&str>,
+        only_after: Option<Fence>,
+    ) -> Result<Retry> {
         self.check_reason(reason, "retry the job", &key)?;
-        let (retry, version) = Box::pin(job::retry(self.handle_of(&key), &key, version)).await?;
+        let retrying = job::retry(self.handle_of(&key), &key, version, only_after);
+        let (retry, version) = Box::pin(retrying).await?;
         if retry.is_allowed {
             let action = StoredAction::new(ActionKind::Retry, &key, by, reason);
             self.record(&key, action.with_version(version)).await;

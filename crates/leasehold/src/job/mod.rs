@@ -7,6 +7,7 @@ mod actions;
 #[cfg(feature = "cron")]
 mod cron;
 mod detached;
+mod details;
 mod due_check;
 #[cfg(feature = "cron")]
 mod expression;
@@ -40,6 +41,8 @@ use crate::guard::Guard;
 use crate::lock::{Attempt, Lock, outer_holds};
 use crate::records;
 
+pub use self::details::JobDetails;
+pub(crate) use self::details::details;
 pub(crate) use self::failure::display_reason as display_failure_reason;
 pub use self::health::{JobHealth, JobVerdict};
 pub(crate) use self::index::{flush, list, unlist};

@@ -65,13 +65,18 @@ pub(crate) async fn pause(
     Ok(pause)
 }
 
-pub(crate) async fn resume(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
+/// Ends the job's pause, provided that `is_meant` accepts it at the moment of the write.
+pub(crate) async fn resume(
+    handle: &Handle,
+    job: &Key,
+    is_meant: impl Fn(&Pause) -> bool,
+) -> Result<Option<Pause>> {
     let state = read_known_job(handle, job, "resume the job").await?;
     let ended = |last: Option<Pause>, now: Duration| {
         // End the pause slightly in the past. With a coarse store clock, the next caller may read
         // an earlier time, and would still find the job paused.
         let until = Some(now.saturating_sub(handle.store().guarantees().clock_uncertainty));
-        last.filter(|last| last.is_active_at(now)).map(|last| Pause { until, ..last })
+        last.filter(|it| it.is_active_at(now) && is_meant(it)).map(|last| Pause { until, ..last })
     };
     let ended = pause::change(handle, job, ended).await?;
     if ended.is_some() && !state.has_run() {

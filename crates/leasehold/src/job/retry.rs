@@ -5,7 +5,7 @@
 //! skip its run.
 
 use leasehold_core::text::quoted;
-use leasehold_core::{Importance, Key, Provided};
+use leasehold_core::{Fence, Importance, Key, Provided};
 use leasehold_store::error::Result;
 
 use super::operator::read_known_job;
@@ -27,11 +27,12 @@ pub struct Retry {
 }
 
 /// Allows a failed job to run again. The second value is the version that may run, or `None` for a
-/// periodic job.
+/// periodic job. With `only_after`, the last run must have that fencing token.
 pub(crate) async fn retry(
     handle: &Handle,
     job: &Key,
     version: Option<&str>,
+    only_after: Option<Fence>,
 ) -> Result<(Retry, Option<String>)> {
     let rejected = |detail| Ok((Retry { is_allowed: false, detail }, None));
     read_known_job(handle, job, "retry the job").await?;
@@ -39,21 +40,13 @@ pub(crate) async fn retry(
         let Some(snapshot) = snapshot::read_job(handle, job).await? else {
             return rejected(format!("has no recorded runs. {CATCH_UP_HINT}"));
         };
+        if only_after.is_some_and(|fence| snapshot.last.fence != Some(fence)) {
+            return rejected("has started another run since, so it was not retried".to_owned());
+        }
         let last_version =
             snapshot.last.period_begins.is_none().then_some(snapshot.last.period.as_str());
         let version = version.or(last_version);
-        let what = match version {
-            _ if snapshot.state.trigger().is_some() && version == last_version => {
-                "its last trigger".to_owned()
-            }
-            Some(version) => format!("version {}", quoted(version)),
-            None => {
-                format!(
-                    "the period that started at {}",
-                    utc(snapshot.last.period_begins.unwrap_or_default())
-                )
-            }
-        };
+        let what = describe(&snapshot, version);
         let state = match decide(&snapshot, version.filter(|_| version != last_version), &what) {
             Ok(state) => state,
             Err(detail) => return rejected(detail),
@@ -76,6 +69,30 @@ pub(crate) async fn retry(
             };
             return Ok((Retry { is_allowed: true, detail }, version.map(str::to_owned)));
         }
+    }
+}
+
+/// Names `version`, or by default the last run's period or version.
+fn describe(JobSnapshot { state, last, .. }: &JobSnapshot, version: Option<&str>) -> String {
+    match (
+        version.filter(|it| *it != last.period || last.period_begins.is_some()),
+        last.period_begins,
+    ) {
+        (Some(version), _) => format!("version {}", quoted(version)),
+        (None, Some(begins)) => format!("the period that started at {}", utc(begins)),
+        (None, None) if state.trigger().is_some() => "its last trigger".to_owned(),
+        (None, None) => format!("version {}", quoted(&last.period)),
+    }
+}
+
+/// Why a retry of the last run would be rejected or would change nothing.
+pub(super) fn obstacle(snapshot: &JobSnapshot) -> Option<String> {
+    let what = describe(snapshot, None);
+    match decide(snapshot, None, &what) {
+        Ok(state) if state == snapshot.state => {
+            Some(format!("may already run again for {what} when it is next called"))
+        }
+        decision => decision.err(),
     }
 }
 

@@ -318,6 +318,12 @@ impl StoredPlan {
         Schedule::every(Duration::from_millis(self.every?)).ok()
     }
 
+    /// The schedule in words, even if this build or machine cannot parse it.
+    pub(super) fn schedule_text(&self) -> Option<String> {
+        let cron = self.cron.as_ref().map(|(times, zone)| format!("{times} ({zone})"));
+        cron.or_else(|| Some(format!("every {}", exact(Duration::from_millis(self.every?)))))
+    }
+
     pub(super) fn late(&self) -> Option<Duration> {
         self.late.map(Duration::from_millis)
     }

@@ -1,6 +1,7 @@
 //! Operator calls: checking a store, reading its history, resetting a key, and moving to another
 //! store.
 
+pub(crate) mod conditional;
 mod examine;
 mod experience;
 pub(crate) mod forget;

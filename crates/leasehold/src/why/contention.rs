@@ -155,14 +155,15 @@ impl Contention {
     }
 
     /// Groups the waiters in `line` and the reported callers for `key` by owner, largest group
-    /// first.
+    /// first. A freeze that is queued behind a holder is not a caller.
     #[must_use]
     pub fn callers(&self, key: &Key, line: &Line) -> Vec<Callers> {
         // A report about a free key is stale.
         let is_used = !line.holders.is_empty() || !line.waiters.is_empty();
         let reported = self.by_digest.get(&digest(key)).filter(|_| is_used).into_iter().flatten();
         let reported = reported.map(|it| (&it.owner, it.count, it.longest_wait));
-        let in_line = line.waiters.iter().map(|it| (&it.owner, 1, it.age));
+        let in_line = line.waiters.iter().filter(|it| !it.is_freeze());
+        let in_line = in_line.map(|it| (&it.owner, 1, it.age));
         let mut by_owner = BTreeMap::new();
         for (owner, count, wait) in in_line.chain(reported) {
             let nobody = || Callers { owner: owner.clone(), count: 0, longest_wait: None };
