@@ -123,7 +123,7 @@ impl Backend {
         };
         keys.retain(|key| !WaitGraph::is_notice_key(key));
         if let (Self::Gateway(remote), []) = (self, &keys[..]) {
-            remote.check_empty_list(prefix).await?;
+            remote.explain_empty_list(prefix).await;
         }
         Ok(keys)
     }
@@ -171,7 +171,7 @@ impl Backend {
             Self::Gateway(remote) => {
                 let jobs = remote.jobs(prefix).await?;
                 if jobs.jobs.is_empty() {
-                    remote.check_empty_list(prefix).await?;
+                    remote.explain_empty_list(prefix).await;
                 }
                 Ok(jobs)
             }

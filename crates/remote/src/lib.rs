@@ -23,6 +23,6 @@ pub use address::is_plain_loopback;
 pub use client::{Remote, Waited, Waiter};
 pub use lease::Lease;
 pub use locks::Need;
-pub use operator::{HoldStatus, JobList, Retry};
+pub use operator::{HoldStatus, INSPECT_BATCH_SIZE, JobList, Retry};
 pub use permits::Permits;
 pub use work::{JobStart, RemoteTurn, RemoteWork, RunEnd, Skip};

@@ -4,14 +4,12 @@
 use std::time::Duration;
 
 use leasehold::{
-    Ahead, Error, ErrorKind, Fence, Forgotten, Key, Line, LineHead, Moment, Party, PauseEnd,
-    Result, clock,
+    Ahead, ErrorKind, Fence, Forgotten, Key, Line, LineHead, Moment, Party, PauseEnd, Result, clock,
 };
 use leasehold_operations::json::{self as json, History, Incidents, Pause, Why, millis};
-use leasehold_operations::{Ended, Kind};
+use leasehold_operations::{Ended, Kind, ListedKey};
 use leasehold_store::url::encode;
 use serde::Deserialize;
-use serde::de::IgnoredAny;
 use serde_json::json;
 
 use crate::client::Remote;
@@ -23,6 +21,8 @@ const PAGE_SIZE: usize = 200;
 /// Less than a page, so that pages overlap. Keys that are released between two requests shift the
 /// later ones forward, which could otherwise skip them.
 const PAGE_STEP: usize = 180;
+/// How many keys fit in one request body, even if JSON has to escape all their characters.
+pub const INSPECT_BATCH_SIZE: usize = 80;
 
 /// A hold that the store still has.
 #[derive(Debug, Clone, Copy)]
@@ -57,6 +57,28 @@ struct Holders {
 struct PauseChange {
     #[serde(deserialize_with = "Option::deserialize")]
     pause: Option<Pause>,
+}
+
+#[derive(Deserialize)]
+struct Inspection {
+    holders: Vec<json::Party>,
+    waiters: Vec<json::Party>,
+    more_holders: usize,
+    more_waiters: usize,
+    quarantine_ms: Option<u64>,
+    done: Option<bool>,
+    #[serde(default)]
+    callers_by_owner: Vec<json::Callers>,
+}
+
+impl From<Inspection> for ListedKey {
+    fn from(seen: Inspection) -> Self {
+        let mut line = Line::new(parties(seen.holders), parties(seen.waiters));
+        line.quarantine = seen.quarantine_ms.map(Duration::from_millis);
+        let Inspection { more_holders, more_waiters, done, callers_by_owner: callers, .. } = seen;
+        let head = LineHead { line, more_holders, more_waiters };
+        Self { head, is_done: done == Some(true), callers }
+    }
 }
 
 fn parties(all: Vec<json::Party>) -> Vec<Party> {
@@ -131,41 +153,43 @@ impl Remote {
         }
     }
 
-    /// Explains an empty list, from which the gateway has omitted all keys that the access token
-    /// may not read. Fails if the token may not read any key.
-    pub async fn check_empty_list(&self, prefix: &str) -> Result<()> {
-        let is_denied = |error: &Error| error.kind() == ErrorKind::Denied;
-        let Ok(key) = Key::new(&format!("{prefix}*")) else { return Ok(()) };
-        if !self.inspect(&key, 1).await.is_err_and(|error| is_denied(&error)) {
-            return Ok(());
+    /// Warns if the gateway may have omitted keys from an empty list, because the access token may
+    /// not read them.
+    pub async fn explain_empty_list(&self, prefix: &str) {
+        let Ok(key) = Key::new(&format!("{prefix}*")) else { return };
+        if self.inspect(&key, 1).await.is_err_and(|error| error.kind() == ErrorKind::Denied) {
+            tracing::warn!("the list only covers the keys that the access token may read");
         }
-        // Find out whether the token may read any key at all. Only this route requires the
-        // permission for some key, rather than for a specific one.
-        let call = Call::new("list the keys", "incidents?last_ms=0");
-        if let Some(error) = self.get::<IgnoredAny>(call).await.err().filter(is_denied) {
-            return Err(error);
-        }
-        tracing::warn!("the list only covers the keys that the access token may read");
-        Ok(())
     }
 
     /// Returns a key's holders and waiters, and whether it is a completed idempotency key.
     pub async fn inspect(&self, key: &Key, max_entries: usize) -> Result<(LineHead, bool)> {
-        #[derive(Deserialize)]
-        struct Inspection {
-            holders: Vec<json::Party>,
-            waiters: Vec<json::Party>,
-            more_holders: usize,
-            more_waiters: usize,
-            quarantine_ms: Option<u64>,
-            done: Option<bool>,
-        }
         let route = format!("locks/KEY?most={}", u32::try_from(max_entries).unwrap_or(u32::MAX));
         let seen: Inspection = self.get(Call::for_key("inspect", &route, key)).await?;
-        let mut line = Line::new(parties(seen.holders), parties(seen.waiters));
-        line.quarantine = seen.quarantine_ms.map(Duration::from_millis);
-        let Inspection { more_holders, more_waiters, done, .. } = seen;
-        Ok((LineHead { line, more_holders, more_waiters }, done == Some(true)))
+        let ListedKey { head, is_done, .. } = seen.into();
+        Ok((head, is_done))
+    }
+
+    /// Inspects up to [`INSPECT_BATCH_SIZE`] keys with one request. Also returns whether the
+    /// gateway could read all clients' reports of their waiting callers.
+    pub async fn inspect_many(
+        &self,
+        keys: &[Key],
+        max_entries: usize,
+    ) -> Result<(Vec<ListedKey>, bool)> {
+        const ATTEMPT: &str = "inspect the keys";
+        #[derive(Deserialize)]
+        struct Queues {
+            lines: Vec<Inspection>,
+            is_complete: bool,
+        }
+        let names: Vec<_> = keys.iter().map(Key::as_str).collect();
+        let body = json!({ "keys": names, "most": u32::try_from(max_entries).ok() });
+        let seen: Queues = self.get(Call::new(ATTEMPT, "inspect").post(body)).await?;
+        if seen.lines.len() != keys.len() {
+            return Err(unreadable().into_error(ATTEMPT).at(self));
+        }
+        Ok((seen.lines.into_iter().map(Into::into).collect(), seen.is_complete))
     }
 
     pub async fn why(&self, key: &Key) -> Result<Why> {
@@ -196,12 +220,13 @@ impl Remote {
         self.get(call).await
     }
 
-    /// Breaks the hold of `holder`, and returns whether it was still active.
+    /// Breaks the hold of `holder`, which must come from [`Self::inspect`], and returns whether it
+    /// was still active.
     pub async fn revoke(&self, key: &Key, holder: &Party, reason: &str) -> Result<bool> {
-        let body = json!({ "fence": holder.fence.map(Fence::get), "reason": reason });
-        let mut call = Call::for_key("break", "locks/KEY/break", key).post(body);
-        // Without a fencing token, a second attempt could break the next holder.
-        call.is_repeatable = holder.fence.is_some();
+        let Some(id) = holder.claim else { return Ok(false) };
+        let fence = holder.fence.map(Fence::get);
+        let body = json!({ "id": id.to_hex(), "fence": fence, "reason": reason });
+        let call = Call::for_key("break", "locks/KEY/break", key).post(body);
         Ok(!self.get::<Holders>(call).await?.holders.is_empty())
     }
 

@@ -21,6 +21,9 @@ use crate::output::{FAINT, Output, STRONG, printable};
 /// push the holder off the screen.
 pub(crate) const MAX_ON_SCREEN: usize = 20;
 
+pub(crate) const UNREAD_REPORTS: &str =
+    "more callers may be waiting: some client reports could not be read";
+
 /// A key's holders and waiters for `--json`. The field names are part of the interface.
 #[derive(Serialize)]
 pub(crate) struct LineOutput<'a> {
@@ -110,7 +113,7 @@ pub(crate) fn human(key: &str, store: &str, head: &LineHead, is_done: bool) -> S
 pub(crate) async fn contention(store: &dyn Store, output: Output) -> Contention {
     let contention = Contention::read(store).await;
     if !contention.is_complete() {
-        output.warn("more callers may be waiting: some client reports could not be read");
+        output.warn(UNREAD_REPORTS);
     }
     contention
 }

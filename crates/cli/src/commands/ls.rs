@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _};
-use leasehold::internal::Contention;
-use leasehold::{Key, LineHead};
-use leasehold_operations::json::Callers;
+use leasehold::Key;
+use leasehold_operations::ListedKey;
+use leasehold_remote::INSPECT_BATCH_SIZE;
 use serde::Serialize;
 
 use super::{describe_empty_list, inspect, plain_backend};
@@ -43,53 +43,53 @@ pub(crate) async fn ls(args: &LsArgs, common: &Common, output: Output) -> exit::
         }
         return Ok(Outcome::OK);
     }
-    let contention = match backend.client().filter(|_| !keys.is_empty()) {
-        Some(client) => inspect::contention(client.store().as_ref(), output).await,
-        None => Contention::default(),
-    };
-    let reading = keys.iter().map(|key| details(&backend, &contention, key, args.json));
-    let mut all = stream::iter(reading).buffered(READ_CONCURRENCY).zip(stream::iter(&keys));
-    while let Some((read, key)) = all.next().await.filter(|_| !Output::reader_is_gone()) {
-        let ((head, is_done, callers), key) = (read?, key.as_str());
-        if args.json {
-            let line = inspect::LineOutput::new(key, &name, &head.line, is_done);
-            output.json(&line.with_callers(&callers))?;
-        } else {
-            output.print(&inspect::human(key, &name, &head, is_done))?;
-            output.print(&inspect::human_callers(&callers))?;
+    let most = inspect::max_entries(args.json);
+    match &backend {
+        Backend::Store(_) if keys.is_empty() => {}
+        Backend::Store(client) => {
+            let contention = inspect::contention(client.store().as_ref(), output).await;
+            let reading = keys.iter().map(|key| ListedKey::read(client, &contention, key, most));
+            let mut all = stream::iter(reading).buffered(READ_CONCURRENCY).zip(stream::iter(&keys));
+            while let Some((read, key)) = all.next().await.filter(|_| !Output::reader_is_gone()) {
+                print(key, &name, &read?, args.json, output)?;
+            }
+        }
+        Backend::Gateway(remote) => {
+            let mut is_complete = true;
+            for batch in keys.chunks(INSPECT_BATCH_SIZE).take_while(|_| !Output::reader_is_gone()) {
+                let (all, has_all_reports) = remote.inspect_many(batch, most).await?;
+                is_complete &= has_all_reports;
+                for (key, listed) in batch.iter().zip(&all) {
+                    print(key, &name, listed, args.json, output)?;
+                }
+            }
+            if !is_complete {
+                output.warn(inspect::UNREAD_REPORTS);
+            }
         }
     }
     Ok(Outcome::OK)
 }
 
-/// Returns a key's holders and waiters, whether its work is done, and the callers to show. Text
-/// output only includes the callers if some are queued inside their clients.
-async fn details(
-    backend: &Backend,
-    contention: &Contention,
+/// Text output only includes the callers if some are queued inside their clients.
+fn print(
     key: &Key,
+    store: &str,
+    ListedKey { head, is_done, callers }: &ListedKey,
     json: bool,
-) -> leasehold::Result<(LineHead, bool, Vec<Callers>)> {
-    let (client, max_entries) = match backend {
-        Backend::Store(client) => (client, inspect::max_entries(json)),
-        Backend::Gateway(remote) => {
-            let (head, is_done) = remote.inspect(key, inspect::max_entries(json)).await?;
-            let callers = remote.why(key).await?.callers_by_owner;
-            let count: usize = callers.iter().map(|callers| callers.count).sum();
-            let is_shown = json || count > head.line.waiters.len() + head.more_waiters;
-            return Ok((head, is_done, if is_shown { callers } else { Vec::new() }));
-        }
-    };
-    let head = backend.head(key, max_entries).await?;
-    // An idempotency key may have been completed since it was listed.
-    let is_done = head.line.holders.is_empty() && client.is_done(key).await?;
-    let callers = match contention.queued(key) {
-        _ if json => contention.callers(key, &head.line),
-        // Read the whole queue, because `head` may omit waiters.
-        Some(_) => contention.callers(key, &client.store().inspect(key).await?),
-        None => Vec::new(),
-    };
-    Ok((head, is_done, callers.iter().map(Into::into).collect()))
+    output: Output,
+) -> Result<(), exit::Failure> {
+    if json {
+        let line = inspect::LineOutput::new(key.as_str(), store, &head.line, *is_done);
+        output.json(&line.with_callers(callers))?;
+        return Ok(());
+    }
+    output.print(&inspect::human(key.as_str(), store, head, *is_done))?;
+    let waiters = head.line.waiters.iter().filter(|waiter| !waiter.is_freeze()).count();
+    if callers.iter().map(|callers| callers.count).sum::<usize>() > waiters + head.more_waiters {
+        output.print(&inspect::human_callers(callers))?;
+    }
+    Ok(())
 }
 
 /// Returns the time left if the store is in quarantine, in which it may have forgotten holders.

@@ -14,6 +14,7 @@ mod input;
 mod insight;
 mod jobs;
 mod locks;
+mod operators;
 mod outside;
 mod overview;
 mod proxy;
