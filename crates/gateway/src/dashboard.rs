@@ -5,7 +5,7 @@ use axum::http::{HeaderName, header};
 use axum::routing::get;
 
 /// The files use relative links, so the dashboard also works under a proxy's path prefix.
-const FILES: [(&str, &str, &str); 16] = [
+const FILES: [(&str, &str, &str); 18] = [
     ("/", "text/html; charset=utf-8", include_str!("dashboard/index.html")),
     ("/dashboard/style.css", "text/css; charset=utf-8", include_str!("dashboard/style.css")),
     ("/dashboard/icon.svg", "image/svg+xml", include_str!("dashboard/icon.svg")),
@@ -13,6 +13,8 @@ const FILES: [(&str, &str, &str); 16] = [
     ("/dashboard/ask.js", SCRIPT_TYPE, include_str!("dashboard/ask.js")),
     ("/dashboard/draw.js", SCRIPT_TYPE, include_str!("dashboard/draw.js")),
     ("/dashboard/locks.js", SCRIPT_TYPE, include_str!("dashboard/locks.js")),
+    ("/dashboard/key.js", SCRIPT_TYPE, include_str!("dashboard/key.js")),
+    ("/dashboard/job.js", SCRIPT_TYPE, include_str!("dashboard/job.js")),
     ("/dashboard/controls.js", SCRIPT_TYPE, include_str!("dashboard/controls.js")),
     ("/dashboard/overview.js", SCRIPT_TYPE, include_str!("dashboard/overview.js")),
     ("/dashboard/jobs.js", SCRIPT_TYPE, include_str!("dashboard/jobs.js")),

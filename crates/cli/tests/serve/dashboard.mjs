@@ -131,7 +131,7 @@ const walks = {
       fs.writeFileSync(picture.replace(/.png$/, ` ${name}.png`), await browser.screenshot());
     const log = "table[aria-label='Operator actions']";
     await browser.go(`${locks}/db%2Fschema`);
-    await shows(".head .faint", "job, last run failed");
+    await shows(".head .faint", "job, failed");
     assert.equal(await browser.evaluate("document.querySelector('[data-key=history] h2 + h2')"), null);
     await browser.click("button", "Retry");
     await browser.type("the disk was full");
@@ -139,13 +139,13 @@ const walks = {
     await browser.press("Enter");
     await shows("#news", "will run again");
     await shows(log, "the disk was full");
-    await shows(".verdict", "A retry has been allowed");
+    await shows(".verdict", "an operator has allowed a retry");
     await save("job");
 
     await browser.go(`${locks}/deploy`);
     await shows(".head .faint", "frozen");
     await shows(log, "sale");
-    assert.equal(await browser.evaluate("document.querySelector('button[data-break]')"), null);
+    assert.equal(await browser.evaluate("document.querySelector('[data-action=break]')"), null);
     await save("freeze");
     await browser.click("button", "Unfreeze");
     await browser.click("#action button", "Unfreeze");
@@ -194,7 +194,7 @@ const walks = {
     await browser.click(".graph a", owner);
     await browser.until(`${text("h1")} === "b" && ${cards} === 2`);
     // The same with the keyboard.
-    await browser.evaluate("document.querySelector('button[data-break]').focus()");
+    await browser.evaluate("document.querySelector('[data-action=break]').focus()");
     await browser.press("Tab");
     assert.match(await browser.evaluate("document.activeElement.getAttribute('aria-label')"),
       /^b, held by web-2:2<b> for \d[^.]*\. It has been waiting for \d[^.]*$/);

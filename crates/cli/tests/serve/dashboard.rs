@@ -1,5 +1,7 @@
 //! The dashboard, in a headless Chromium.
 
+mod on_call;
+
 use std::error::Error;
 use std::path::Path;
 use std::time::Duration;
@@ -17,8 +19,12 @@ use crate::serve::overview::make_trouble;
 
 /// Starts a walk of `dashboard.mjs`. A picture of its end stays in `target/tmp`.
 fn walk(lab: &Lab, gateway: &Gateway, name: &str) -> Process {
+    start_script(lab, gateway, "dashboard.mjs", name)
+}
+
+fn start_script(lab: &Lab, gateway: &Gateway, script: &str, name: &str) -> Process {
     let _ = require("chromium", "chromium");
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/serve/dashboard.mjs");
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/serve").join(script);
     let profile = lab.path("profile");
     let picture = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{name}.png"));
     let address = gateway.address.clone().into();

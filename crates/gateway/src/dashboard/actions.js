@@ -1,4 +1,7 @@
-// Operator actions: their log, and the buttons that retry a job or lift a freeze.
+// Operator actions: their log, buttons and dialogs.
+//
+// A button carries the hold, freeze, pause or run that was shown next to it. The dialog names it,
+// and the request makes the gateway act on nothing else.
 
 import { ask } from "./ask.js";
 import { badge, count, keyLink, make, table, time, timeText, visible } from "./draw.js";
@@ -60,68 +63,115 @@ export function actionLog(actions, hasKeys) {
     make("h2", {}, "Operator actions"), table("Operator actions", heads, rows.toReversed()));
 }
 
+/** @param {{ owner: string }} hold */
+const ownerOf = ({ owner }) => visible(owner) || "an unknown client";
+
 /**
- * The dialogs by action. `send` makes the request and returns the message to show.
+ * The dialogs by action. `seen` is the state that the button was shown with. `send` makes the
+ * request and returns the message to show.
  * @type {Record<string, {
- *   label: string, about: string, hasReason: boolean,
- *   send: (path: string, reason: string, version?: string) => Promise<string>,
+ *   label: string, title?: string, hasReason: boolean, about: (seen: any) => string,
+ *   send: (path: string, seen: any, reason: string) => Promise<string>,
  * }>}
  */
 const DIALOGS = {
-  retry: {
-    label: "Retry",
-    about: "This does not start the job. Its next caller runs the failed period or version again.",
+  break: {
+    label: "Break",
+    title: "Break the hold on",
     hasReason: true,
-    send: async (path, reason, version) =>
-      `The job ${visible((await ask(`v1/jobs/${path}/retry`, { reason, version })).detail)}.`,
+    about: (hold) => `${ownerOf(hold)} holds it`
+      + `${hold.fence === null ? "" : ` with fencing token ${hold.fence}`}. `
+      + (hold.isDeadlocked ? "The hold is only broken if the deadlock still exists. " : "")
+      + "Other holds are not affected.",
+    async send(path, hold, reason) {
+      const body = { id: hold.id, fence: hold.fence, in_deadlock: hold.isDeadlocked, reason };
+      const { holders } = await ask(`v1/locks/${path}/break`, body);
+      return holders.length > 0
+        ? `The hold of ${ownerOf(hold)} was broken.`
+        : "The hold had already ended, so nothing was broken.";
+    },
   },
   unfreeze: {
     label: "Unfreeze",
-    about: "Waiting clients can acquire the key immediately.",
     hasReason: false,
-    send: async (path) => ((await ask(`v1/locks/${path}/unfreeze`, {})).was_frozen
+    about: ({ by, reason }) => `This lifts the freeze by ${visible(by)}: “${visible(reason)}”. `
+      + "Waiting clients can then acquire the key.",
+    send: async (path, { id }) => ((await ask(`v1/locks/${path}/unfreeze`, { id })).was_frozen
       ? "The freeze was lifted." : "The freeze had already ended."),
+  },
+  resume: {
+    label: "Resume",
+    hasReason: false,
+    about: ({ by, reason }) => `This ends the pause by ${visible(by)}: “${visible(reason)}”. `
+      + "If the job is due, its next caller runs it.",
+    send: async (path, pause) => ((await ask(`v1/jobs/${path}/resume`, { pause })).pause === null
+      ? "The pause had already ended." : "The job was resumed."),
+  },
+  retry: {
+    label: "Retry",
+    hasReason: true,
+    about: (run) => `This lets the next caller repeat the run that started on `
+      + `${timeText(run.started)} on ${ownerOf(run)}. It does not start the job.`,
+    send: async (path, { fence }, reason) =>
+      `The job ${visible((await ask(`v1/jobs/${path}/retry`, { fence, reason })).detail)}.`,
   },
 };
 
 /**
  * A button for `confirmAction`, which `main.js` calls.
- * @param {"retry" | "unfreeze"} action
+ * @param {"break" | "unfreeze" | "resume" | "retry"} action
  * @param {string} key
- * @param {string | null} version the version that the page shows as failed
+ * @param {object} seen
+ * @param {Record<string, string>} attributes
  */
-export const actionButton = (action, key, version = null) => make("button", {
-  "data-action": action, "data-target": key, "data-version": version,
+export const actionButton = (action, key, seen, attributes = {}) => make("button", {
+  "data-action": action, "data-target": key, "data-seen": JSON.stringify(seen), ...attributes,
 }, `${DIALOGS[action].label}…`);
 
+/** @param {{ status: number, message: string }} problem */
+function failureText({ status, message }) {
+  const isRejected = status >= 400 && status < 500;
+  const text = message.replace(/\.?$/, ".");
+  return isRejected ? text : `${text} The action may or may not have taken effect.`;
+}
+
 /**
- * Asks for confirmation, performs a button's action and passes the result to `report`.
+ * Asks for confirmation and performs a button's action. `report` is called after each attempt, with
+ * the result unless the dialog shows it.
  * @param {DOMStringMap} button
  * @param {(message: string) => void} report
  */
-export function confirmAction({ action = "", target = "", version }, report) {
-  const { label, about, hasReason, send } = DIALOGS[action];
-  const dialog = document.getElementById("action");
+export function confirmAction({ action = "", target = "", seen: json = "" }, report) {
+  const { label, title = label, about, hasReason, send } = DIALOGS[action];
+  const [id, seen] = [action === "break" ? "break" : "action", JSON.parse(json)];
+  const dialog = document.getElementById(id);
   const form = dialog.querySelector("form");
-  const [error, submit] = [form.querySelector(".trouble"), form.querySelector(".main")];
-  document.getElementById("action-title").textContent = `${label} ${visible(target)}?`;
-  document.getElementById("action-about").textContent = about;
-  submit.textContent = label;
+  const [error, submit] = [".trouble", "footer :last-child"].map((it) => form.querySelector(it));
+  document.getElementById(`${id}-title`).textContent = `${title} ${visible(target)}?`;
+  document.getElementById(`${id}-about`).textContent = about(seen);
+  if (id === "action") submit.textContent = label;
+  submit.disabled = false;
   error.textContent = "";
   form.reset();
   form.querySelector("label").hidden = !hasReason;
   form.elements.cancel.onclick = () => dialog.close();
-  form.onsubmit = async (event) => {
+  const onSubmit = async (event) => {
     event.preventDefault();
     submit.disabled = true;
+    // The operator may close the dialog, or open it for another action, before the response.
+    const isOpen = () => dialog.open && form.onsubmit === onSubmit;
     try {
-      report(await send(encodeURIComponent(target), form.elements.reason.value, version));
-      dialog.close();
+      const message = await send(encodeURIComponent(target), seen, form.elements.reason.value);
+      if (isOpen()) dialog.close();
+      report(message);
     } catch (problem) {
-      error.textContent = problem.message;
-    } finally {
-      submit.disabled = false;
+      if (!isOpen()) return report(failureText(problem));
+      error.textContent = failureText(problem);
+      // After a conflict, the operator has to look at the new state first.
+      submit.disabled = problem.status === 409;
+      report("");
     }
   };
+  form.onsubmit = onSubmit;
   dialog.showModal();
 }

@@ -12,6 +12,8 @@ export class Problem extends Error {
   }
 }
 
+export const hasToken = () => sessionStorage.getItem(KEPT) !== null;
+
 export function keepToken(token) {
   sessionStorage.setItem(KEPT, token);
 }

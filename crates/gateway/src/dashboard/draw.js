@@ -140,6 +140,16 @@ export const took = (ms) =>
 /** A state in a word. Its colour only repeats the word. */
 export const badge = (state) => make("span", { class: `badge ${state.replace(" ", "-")}` }, state);
 
+/** The warning for a store that may have lost locks. `left` is absent if it has not. */
+export const quarantine = (left) => typeof left === "number"
+  && make("p", { class: "verdict unknown", "data-key": "quarantine" },
+    `The store may have lost track of a holder, and will not grant locks for ${span(left + 999)}.`);
+
+/** The warning for data that the gateway has cached for a long time. */
+export const outdated = (age) => age > 15_000
+  && make("p", { class: "verdict unknown", "data-key": "outdated" },
+    `Some of this data is ${span(age)} old, because the store is slow or very large.`);
+
 const TIME = new Intl.DateTimeFormat("en-GB", {
   dateStyle: "medium", timeStyle: "medium", hourCycle: "h23",
 });

@@ -4,7 +4,7 @@ import { actionText } from "./actions.js";
 import { ask } from "./ask.js";
 import { addressWith, choice, searchField } from "./controls.js";
 import {
-  PAGE, badge, count, keyLink, make, pages, shape, skipped, span, table, time, timeText, took,
+  PAGE, badge, count, keyLink, make, outdated, pages, shape, skipped, table, time, timeText, took,
   visible,
 } from "./draw.js";
 
@@ -86,7 +86,8 @@ export function strip(all) {
       run.state in MARKS
         && shape("path", { d: MARKS[run.state], transform: `translate(${x} ${HIGH + 5})` }));
   });
-  const size = { width: runs.length * STEP, height: HIGH + 13 };
+  const [width, height] = [runs.length * STEP, HIGH + 13];
+  const size = { width, height, viewBox: `0 0 ${width} ${height}` };
   const about = { role: "group", "aria-label": "Past runs" };
   return shape("svg", { class: "runs", ...size, ...about }, columns);
 }
@@ -116,12 +117,11 @@ export function runTable(runs) {
 
 // The badge of a job whose health says more than the state of its last run.
 const HEALTH = { overdue: "overdue", too_long: "too long", retrying: "retrying", paused: "paused" };
-// The page shows a list's age once it exceeds this.
-const OLD_MS = 15_000;
 // How long the list shows a job's last operator action.
 const RECENT_ACTION_MS = 30 * 86_400_000;
 
-function pauseText({ by, reason, until_unix_ms: until }) {
+/** @param {{ by: string, reason: string, until_unix_ms: number | null }} pause */
+export function pauseText({ by, reason, until_unix_ms: until }) {
   const end = until === null ? "" : ` until ${timeText(until)}`;
   return `by ${visible(by)}${end}: ${visible(reason)}`;
 }
@@ -146,17 +146,25 @@ function lastAction({ actions = [] }) {
     && make("span", { class: "note pause" }, actionText(last));
 }
 
+/**
+ * A job's state in a word or two.
+ * @param {{ health: string, state: string }} job
+ */
+export function stateOf({ health, state }) {
+  if (health === "failed" && state !== "died") return "failed";
+  // A job that has never run has nothing to retry.
+  return health === "retrying" && state === "missed" ? "missed" : HEALTH[health] ?? state;
+}
+
 function cellsOf(job) {
   const exit = job.signal ? `signal ${job.signal}` : job.code && `exit code ${job.code}`;
   const failures = job.failures > 1 && `${job.failures} times`;
-  const isFailing = job.health === "failed" && job.state !== "died";
-  // A job that has never run has nothing to retry.
-  const isNew = job.health === "retrying" && job.state === "missed";
-  const state = isFailing ? "failed" : isNew ? "missed" : HEALTH[job.health] ?? job.state;
+  const state = stateOf(job);
   const ran = job.state === "missed" ? "has never run" : `last run ${job.state}`;
   const last = state !== job.state && job.health !== "too_long" && ran;
   const detail = job.pause ? [pauseText(job.pause)] : [exit, failures, last];
-  const version = !job.is_periodic && make("span", { class: "tag" }, visible(job.period));
+  const version = !job.is_periodic
+    && make("span", { class: "tag", title: visible(job.period) }, visible(job.period));
   return [
     [keyLink(job.key), version],
     [
@@ -179,25 +187,28 @@ export const jobs = {
     return ask(`v1/jobs?${new URLSearchParams({ text, sort, skip: skipped(query), most: PAGE })}`);
   },
 
-  draw({ jobs, found, gaps, age_ms: age }, _, __, query) {
+  draw({ jobs, found, gaps, age_ms: age }, _, __, query, isScoped) {
     const rows = jobs.map((job) => ({ key: job.key, cells: cellsOf(job) }));
     const heads = ["Job", "State", "Past runs", "Last run", "#Duration", "Next run"];
     const [isByKey, isSearch] = [query.get("sort") === "key", Boolean(query.get("search"))];
-    const none = isSearch || found > 0
-      ? ["No matching jobs."]
-      : ["This store has no jobs yet. Try ",
-        make("code", {}, "leasehold once report --every 1h -- ./report.sh")];
+    const none = () => {
+      if (gaps.length > 0) return "Unknown: no jobs to show, but the list is incomplete.";
+      if (isScoped) return "No matching jobs among the keys that this token can read.";
+      if (isSearch || found > 0) return "No matching jobs.";
+      const example = make("code", {}, "leasehold once report --every 1h -- ./report.sh");
+      return ["This store has no jobs yet. Try ", example];
+    };
     return [
       make("div", { class: "head" },
         make("h1", {}, "Jobs"),
-        make("p", { class: "faint" }, count(found, "job", "jobs"), isSearch && " found",
-          age > OLD_MS && `, read ${span(age)} ago`),
+        make("p", { class: "faint" }, count(found, "job", "jobs"), isSearch && " found"),
         make("div", { class: "tools" },
           choice("Failures first", !isByKey, { sort: !isByKey && "key" }),
           searchField(query, "Search jobs and hosts"))),
+      outdated(age),
       gaps.length > 0 && make("div", { class: "verdict unknown", "data-key": "gaps" },
         "This list is incomplete.", make("ul", {}, gaps.map((gap) => make("li", {}, gap)))),
-      rows.length > 0 ? table("Jobs", heads, rows) : make("p", { class: "empty" }, none),
+      rows.length > 0 ? table("Jobs", heads, rows) : make("p", { class: "empty" }, none()),
       pages(found, skipped(query), (skip) => addressWith({ skip })),
       rows.length > 0 && make("p", { class: "faint legend", "data-key": "legend" },
         "Taller bars are longer runs. × failed, □ missed, – interrupted, › running."),

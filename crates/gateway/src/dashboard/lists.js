@@ -1,7 +1,9 @@
 // The pages with the elections, the rates, and the findings about the store.
 
 import { ask } from "./ask.js";
-import { PAGE, badge, count, keyLink, make, pages, skipped, span, table, visible } from "./draw.js";
+import {
+  PAGE, badge, count, keyLink, make, pages, quarantine, skipped, span, table, visible,
+} from "./draw.js";
 
 export const elections = {
   // The gateway reads the records of all keys for this.
@@ -9,7 +11,7 @@ export const elections = {
   title: () => "Elections",
   ask: (_, query) => ask(`v1/elections?skip=${skipped(query)}&most=${PAGE}`),
 
-  draw({ found, offices, vacant, is_complete: isComplete }, _, __, query) {
+  draw({ found, offices, vacant, is_complete: isComplete }, _, __, query, isScoped) {
     const first = skipped(query) > 0 ? [] : vacant.map((key) => ({ key, leader: null }));
     const rows = [...first, ...offices].map(({ key, leader }) => ({
       key,
@@ -23,12 +25,15 @@ export const elections = {
     return [
       make("div", { class: "head" },
         make("h1", {}, "Elections"),
-        make("p", { class: "faint" }, count(found + vacant.length, "election", "elections"),
-          !isComplete && ". This list is incomplete. See the overview for the reason.")),
+        make("p", { class: "faint" }, count(found + vacant.length, "election", "elections"))),
+      !isComplete && make("p", { class: "verdict unknown", "data-key": "gaps" },
+        "This list is incomplete. See the overview for the reason."),
       rows.length > 0
         ? table("Elections", ["Election", "Address", "Leader", "#Term"], rows)
-        : make("p", { class: "empty" }, "No election has a leader. Try ",
-          make("code", {}, "leasehold elect scheduler --as 10.0.0.7:8080 -- ./scheduler")),
+        : make("p", { class: "empty" }, isComplete && !isScoped && found === 0
+          ? ["No election has a leader. Try ",
+            make("code", {}, "leasehold elect scheduler --as 10.0.0.7:8080 -- ./scheduler")]
+          : "No elections to show."),
       pages(found, skipped(query), (skip) => `#/elections?skip=${skip}`),
     ];
   },
@@ -39,7 +44,7 @@ export const rates = {
   title: () => "Rate limits",
   ask: () => ask("v1/limits"),
 
-  draw({ found, rates }) {
+  draw({ found, rates }, _, __, ___, isScoped) {
     const rows = rates.map(({ key, rate, limit, remaining, taken, refused }) => ({
       key: `${rate} ${limit} ${key}`,
       cells: [
@@ -54,7 +59,8 @@ export const rates = {
           found > rates.length && `: ${rates.length} of ${found.toLocaleString("en")}`)),
       rows.length > 0
         ? table("Rate limits", ["Key", "Rate", "#Available", "#Taken here", "#Denied here"], rows)
-        : make("p", { class: "empty" }, "No permits were taken through this gateway recently."),
+        : make("p", { class: "empty" }, "No permits were taken through this gateway recently",
+          isScoped && " on the keys that this token can read", "."),
     ];
   },
 };
@@ -68,12 +74,13 @@ const VERDICTS = {
 };
 
 export const store = {
-  // Each examination takes a lock of its own.
-  every: 60_000,
+  // The gateway caches the findings, but checks each time that the store responds.
+  every: 2_000,
   title: () => "Store",
   ask: () => ask("v1/health"),
 
-  draw({ store, worst, age_ms, findings }, elapsed) {
+  draw({ store, worst, age_ms, findings, quarantine_ms: left }, elapsed) {
+    const isFine = worst === "fine" || worst === "note";
     const fine = findings.filter((finding) => finding.severity === "fine");
     const others = findings.filter((finding) => finding.severity !== "fine");
     return [
@@ -81,7 +88,9 @@ export const store = {
         make("h1", {}, "Store"),
         make("p", { class: "faint" }, make("code", {}, store),
           `, checked ${span(age_ms + elapsed)} ago`)),
-      make("p", { class: `verdict ${worst}` }, VERDICTS[worst]),
+      quarantine(left),
+      (left === null || !isFine)
+        && make("p", { class: `verdict ${isFine ? "fine" : worst}` }, VERDICTS[worst]),
       make("ul", { class: "findings" }, others.map(finding)),
       fine.length > 0 && make("details", {},
         make("summary", {}, `${count(fine.length, "check passed", "checks passed")}`),

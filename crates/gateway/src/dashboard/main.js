@@ -5,22 +5,26 @@
 // pauses for longer after a slow answer, so that a slow store is not made slower.
 
 import { confirmAction } from "./actions.js";
-import { Problem, keepToken } from "./ask.js";
+import { Problem, ask, hasToken, keepToken } from "./ask.js";
 import { addressWith } from "./controls.js";
 import { ZONE, make, patch, span } from "./draw.js";
 import { incidents } from "./incidents.js";
 import { jobs } from "./jobs.js";
+import { forgetSections, lock } from "./key.js";
 import { elections, rates, store } from "./lists.js";
-import { askToBreak, lock, locks } from "./locks.js";
+import { locks } from "./locks.js";
 import { overview } from "./overview.js";
 
 const view = document.getElementById("view");
 const state = document.getElementById("state");
 const news = document.getElementById("news");
+const changeToken = document.getElementById("change-token");
 
 const pages = { "": overview, incidents, locks, elections, jobs, rates, store };
 // After a slow answer, the next request waits at most so long.
 const LONGEST_PAUSE_MS = 15_000;
+// Data is shown as out of date once its next refresh is this late.
+const MAX_DELAY_MS = 5_000;
 
 /** The page that the address names, with the key and the query in it. */
 function route() {
@@ -37,53 +41,89 @@ function route() {
   }
 }
 
-/** A page without an answer. `shown` is the query of the answer. */
-const opened = () => ({ ...route(), answer: null, answered: 0, shown: null, trouble: null });
+/** A page without an answer. `shown` is the query of the answer, and `due` its next refresh. */
+const opened = () => ({
+  ...route(), answer: null, caller: null, answered: 0, due: 0, shown: null, trouble: null,
+});
 
 // The open page, its last answer, and the trouble since then.
 let open = opened();
 let timer;
+let lastRequest = 0;
+
+/** Replaces each statement that something is free, empty or fine, which may no longer be true. */
+function withdrawClaims(page) {
+  for (const status of page.querySelectorAll(".status")) status.textContent = "unknown";
+  for (const claim of page.querySelectorAll(".empty, .verdict.fine")) {
+    claim.replaceWith(make("p", { class: "empty" }, "Unknown until the next response."));
+  }
+}
+
+function stateText({ answer, trouble }, isLate) {
+  if (trouble === null) return isLate ? "out of date" : answer === null ? "" : "live";
+  return { 0: "no response", 401: "no access", 403: "no access" }[trouble.status] ?? "error";
+}
 
 function draw() {
-  const { page, argument, shown, answer, answered, trouble } = open;
+  const { page, argument, shown, answer, caller, answered, due, trouble } = open;
   const elapsed = performance.now() - answered;
+  // The gateway hangs, or the tab was hidden and did not poll.
+  const isLate = answer !== null && performance.now() > due + MAX_DELAY_MS;
+  const isOld = answer !== null && (trouble !== null || isLate);
+  const age = isOld && ` Showing data from ${span(elapsed)} ago.`;
   const next = document.createElement("main");
   if (trouble !== null) {
     // A screen reader would read an alert again whenever its text changes.
-    const told = make("span", { role: "alert" }, trouble.message);
-    const age = answer !== null && ` Showing data from ${span(elapsed)} ago.`;
-    next.append(make("p", { class: "banner" }, told, age));
+    const told = make("span", { role: "alert" }, trouble.message.replace(/\.?$/, "."));
+    next.append(make("p", { class: "banner notice" }, told, age));
+  } else if (isLate) {
+    next.append(make("p", { class: "notice" }, "Waiting for the gateway.", age));
   }
   if (answer !== null) {
-    next.append(...page.draw(answer, elapsed, argument, shown).flat().filter(Boolean));
+    if (caller.is_scoped && page !== lock) {
+      next.append(make("p", { class: "faint legend", "data-key": "scope" },
+        "This token can only read some keys. The others are not shown or counted."));
+    }
+    const parts = page.draw(answer, elapsed, argument, shown, caller.is_scoped);
+    next.append(...parts.flat().filter(Boolean));
   }
+  if (isOld) withdrawClaims(next);
   if (answer === null && trouble === null) next.append(make("p", { class: "empty" }, "Loading…"));
-  view.classList.toggle("old", answer !== null && trouble !== null);
+  view.classList.toggle("old", isOld);
   patch(view, next);
-  state.textContent = trouble !== null ? "no response" : answer === null ? "" : "live";
-  state.className = trouble !== null ? "away" : "live";
+  state.textContent = stateText(open, isLate);
+  state.className = trouble !== null || isLate ? "away" : "live";
+  changeToken.hidden = !hasToken();
+  changeToken.title = caller === null ? "" : `Current token: ${caller.name}`;
 }
 
 /** Asks for the open page, and again after a while. */
 async function look() {
   clearTimeout(timer);
-  const asked = open;
-  const began = performance.now();
+  const [asked, request, began] = [open, ++lastRequest, performance.now()];
+  let result;
   try {
     const answer = await asked.page.ask(asked.argument, asked.query, draw);
-    Object.assign(asked, { answer, answered: began, shown: asked.query, trouble: null });
+    const caller = await ask("v1/caller");
+    result = { answer, caller, answered: began, shown: asked.query, trouble: null };
   } catch (error) {
-    const isLogin = error instanceof Problem && error.status === 401;
-    // Before the first answer, the question for the token says enough.
-    asked.trouble = isLogin && asked.answer === null ? null : error;
-    if (isLogin) askForToken();
+    result = { trouble: error };
   }
-  if (asked !== open) return; // Another page was opened meanwhile, and asks for itself.
+  // A later request, for another page or after an action, has replaced this one.
+  if (request !== lastRequest) return;
+  const status = result.trouble instanceof Problem ? result.trouble.status : null;
+  if (status === 401) {
+    // Before the first answer, the question for the token says enough.
+    if (asked.answer === null) result.trouble = null;
+    askForToken(true);
+  }
+  if (status === 403) result.answer = null;
+  // The gateway logs each forbidden request.
+  const rest = status === 403 ? Infinity : 10 * (performance.now() - began);
+  const pause = Math.max(asked.page.every, Math.min(rest, LONGEST_PAUSE_MS));
+  Object.assign(asked, result, { due: performance.now() + pause });
   draw();
-  if (document.hidden || document.getElementById("token").open) return;
-  clearTimeout(timer);
-  const rest = Math.min(10 * (performance.now() - began), LONGEST_PAUSE_MS);
-  timer = setTimeout(look, Math.max(asked.page.every, rest));
+  if (!document.hidden && status !== 401) timer = setTimeout(look, pause);
 }
 
 /** Takes the token from the link that `leasehold serve` prints, and removes it from the address. */
@@ -102,8 +142,8 @@ function go() {
   const isSame = before.page === open.page && before.argument === open.argument;
   // The old rows stay until the new rows are there.
   if (isSame) {
-    const { answer, answered, shown } = before;
-    Object.assign(open, { answer, answered, shown });
+    const { answer, caller, answered, due, shown, trouble } = before;
+    Object.assign(open, { answer, caller, answered, due, shown, trouble });
   }
   const title = open.page.title(open.argument);
   document.title = `${title} · leasehold`;
@@ -114,6 +154,7 @@ function go() {
     else link.removeAttribute("aria-current");
   }
   if (!isSame) {
+    forgetSections();
     view.replaceChildren();
     draw();
     view.focus({ preventScroll: true });
@@ -126,15 +167,25 @@ function go() {
   look();
 }
 
-function askForToken() {
+/** `isRequired` means that the gateway has rejected the current token, or that there is none. */
+function askForToken(isRequired) {
   const dialog = document.getElementById("token");
   const form = dialog.querySelector("form");
   if (dialog.open) return;
-  const isSecond = form.elements.token.value !== "";
-  form.querySelector(".trouble").textContent = isSecond ? "The gateway rejected this token." : "";
+  form.reset();
+  document.getElementById("token-title").textContent =
+    isRequired ? "This gateway requires a token" : "Change the token";
+  form.querySelector(".trouble").textContent =
+    isRequired && hasToken() ? "The gateway rejected this token." : "";
+  form.elements.cancel.hidden = isRequired;
+  form.elements.cancel.onclick = () => dialog.close();
   form.onsubmit = (event) => {
     event.preventDefault();
     keepToken(form.elements.token.value);
+    // The new token may not be allowed to see what the old one did.
+    open = opened();
+    forgetSections();
+    draw();
     dialog.close();
   };
   dialog.onclose = () => look(); // also after Esc
@@ -142,18 +193,25 @@ function askForToken() {
 }
 
 addEventListener("hashchange", go);
-document.addEventListener("visibilitychange", () => document.hidden || look());
+document.addEventListener("visibilitychange", () => {
+  if (document.hidden) return;
+  draw();
+  look();
+});
+changeToken.addEventListener("click", () => askForToken(false));
 
+let newsTimer;
 view.addEventListener("click", ({ target }) => {
-  const button = target.closest("button[data-break], button[data-action]");
+  const button = target.closest("button[data-action]");
   if (button === null) return;
-  const report = (outcome) => {
+  confirmAction(button.dataset, (outcome) => {
     news.textContent = outcome;
-    setTimeout(() => { news.textContent = ""; }, 8_000);
+    clearTimeout(newsTimer);
+    newsTimer = setTimeout(() => { news.textContent = ""; }, 8_000);
+    forgetSections();
+    draw();
     look();
-  };
-  if ("action" in button.dataset) confirmAction(button.dataset, report);
-  else askToBreak(button.dataset.break, JSON.parse(button.dataset.hold), report);
+  });
 });
 
 // A search changes the address, so that it can be sent to somebody.

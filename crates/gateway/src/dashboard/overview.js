@@ -1,7 +1,7 @@
 // The overview page: totals, and everything that needs attention, most severe first.
 
 import { ask } from "./ask.js";
-import { count, keyLink, make, span, table, time, visible } from "./draw.js";
+import { count, keyLink, make, outdated, span, table, time, visible } from "./draw.js";
 import { failureReason, outcome, strip } from "./jobs.js";
 
 /**
@@ -118,12 +118,27 @@ function frozenKeys({ freezes, more_freezes: more }, elapsed) {
   ];
 }
 
-function verdict({ attention, counts, is_scoped: isScoped }) {
+function pausedJobs({ paused_jobs: jobs, more_paused_jobs: more }) {
+  const rows = jobs.map(({ key, pause: { by, reason, until_unix_ms: until } }) => ({
+    key,
+    cells: [keyLink(key), visible(by), visible(reason), until === null ? "when resumed" : time(until)],
+  }));
+  return rows.length > 0 && [
+    make("h2", { "data-key": "paused" }, "Paused jobs"),
+    table("Paused jobs", ["Job", "Paused by", "Reason", "Ends"], rows),
+    more > 0 && make("p", { class: "faint" },
+      make("a", { href: "#/jobs" }, `and ${more.toLocaleString("en")} more`)),
+  ];
+}
+
+function verdict({ attention, counts, is_scoped: isScoped, age_ms: age }) {
   if (attention.length > 0) return make("h2", {}, "Needs attention");
   if (!counts.keys && !counts.jobs && !counts.offices) {
-    return make("p", { class: "verdict unknown" }, "No keys in use, and no known elections.");
+    return make("p", { class: "verdict unknown" }, isScoped
+      ? "None of the keys that this token can read is in use."
+      : "No keys in use, and no known elections.");
   }
-  return make("p", { class: "verdict" },
+  return make("p", { class: outdated(age) ? "verdict unknown" : "verdict fine" },
     isScoped ? "No problems with the keys that this token can read." : "No problems found.");
 }
 
@@ -146,19 +161,22 @@ export const overview = {
     }));
     return [
       make("h1", { class: "unseen" }, "Overview"),
-      make("nav", { class: "counts", "aria-label": "Counts" },
+      // During an outage, the counts come from the gateway's cache.
+      !isAway && make("nav", { class: "counts", "aria-label": "Counts" },
         tile(counts.keys, "key in use", "keys in use", "#/locks"),
         tile(counts.callers, "caller waiting", "callers waiting", "#/locks?sort=waiters&waiting=true"),
         tile(counts.jobs, "job", "jobs", "#/jobs"),
         tile(counts.offices, "election", "elections", "#/elections")),
+      outdated(answer.age_ms),
       verdict(answer),
-      counts.jobs === 0 && make("p", { class: "faint", "data-key": "no-jobs" },
+      counts.jobs === 0 && unknown.length === 0 && !isAway && make("p", { class: "faint", "data-key": "no-jobs" },
         "No jobs were found. If you expect jobs, check the store and the token."),
       attention.length > 0 && make("ol", { class: "concerns", "data-key": "concerns" },
         attention.map((concern) => item(concern, elapsed))),
       unknown.length > 0 && !isAway && make("ul", { class: "unknown-parts", "data-key": "unknown" },
         unknown.map((says) => make("li", {}, `Could not check ${says}.`))),
       frozenKeys(answer, elapsed),
+      pausedJobs(answer),
       rows.length > 0 && [
         make("h2", { "data-key": "busiest" }, "Most contended"),
         table("Most contended", ["Key", "Held by", "#Longest wait", "#Waiting"], rows),
