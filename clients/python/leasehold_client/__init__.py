@@ -50,13 +50,14 @@ from .errors import (
 from .generated.constants import REDIS_FENCE_SCRIPT
 from .generated.options import HoldOptions, JobOptions, LockOptions, MigrationOptions, PoolOptions
 from .holds import Held, HeldAll, Leader, current_hold
-from .jobs.turns import Turn
+from .jobs.controls import Retry
+from .jobs.turns import Turn, current_turn
 from .mutex import Mutex
 from .native.credentials import Credentials
 from .native.fences import check_fenced, fence_sql, write_fenced
 from .recipes.partitions import Partition
 from .recipes.redis_fences import redis_fence_key, redis_refusal
-from .shapes import Decision, History, JobStatus, KeyEvent, Line, Party, PastHold, PastRun
+from .shapes import Decision, History, JobPause, JobStatus, KeyEvent, Line, Party, PastHold, PastRun
 from .telemetry.exporters import enable_opentelemetry, enable_prometheus
 from .telemetry.spans import enable_tracing
 from .transactions.block import TransactionBlock
@@ -94,6 +95,7 @@ __all__ = [
     "JobFailed",
     "JobMissed",
     "JobOptions",
+    "JobPause",
     "JobStatus",
     "KeyEvent",
     "Leader",
@@ -113,6 +115,7 @@ __all__ = [
     "PoolOptions",
     "REDIS_FENCE_SCRIPT",
     "RateOptions",
+    "Retry",
     "Serializer",
     "Skip",
     "Stale",
@@ -129,6 +132,7 @@ __all__ = [
     "create_transaction_tables",
     "create_transaction_tables_async",
     "current_hold",
+    "current_turn",
     "enable_opentelemetry",
     "enable_prometheus",
     "enable_tracing",

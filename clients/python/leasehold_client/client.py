@@ -13,6 +13,7 @@ from .drivers import eager, run, run_async
 from .engine import default_store
 from .generated.options import HoldOptions, JobOptions, LockOptions, MigrationOptions
 from .holds import Held, HeldAll, Leader
+from .jobs.controls import JobControls
 from .jobs.turns import Turn
 from .logs import log_writer
 from .mistakes.options import explains_options, unknown_attribute
@@ -44,7 +45,7 @@ UNPICKLED: dict[object, Calls] = {}
 
 
 @explains_options
-class Client(Recipes):
+class Client(Recipes, JobControls):
     """Takes distributed locks in a store, either directly or through that store's gateways.
 
     Pass one store URL, such as "redis://localhost" (requires the native package), or gateway
@@ -514,7 +515,7 @@ class Client(Recipes):
 
             @client.once(lambda team: f"digests/{team}", cron="0 3 * * *", zone="UTC")
             def send_digest(team):
-                send(team, fence=current_hold().fence)
+                send(team, day=current_turn().scheduled_at.date())
 
         Calls have the errors of `run_job`. Raises TypeError for lazy work, as `locked` does.
         """

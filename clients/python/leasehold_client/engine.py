@@ -499,6 +499,9 @@ class EngineTransport:
     def jobs(self, prefix: str) -> Steps[Any]:
         return self._request("jobs", "", prefix=prefix)
 
+    def control_job(self, op: str, key: str, fields: Fields) -> Steps[Any]:
+        return self._request(op, key, **fields)
+
     def inspect(self, key: str) -> Steps[Any]:
         return self._request("inspect", key)
 
@@ -569,6 +572,10 @@ class EngineHandle:
     @property
     def key(self) -> str:
         return self._hold.key
+
+    @property
+    def run(self) -> tuple[int, str | None] | None:
+        return self._hold.run
 
     def remaining(self) -> float:
         return self._hold.remaining()

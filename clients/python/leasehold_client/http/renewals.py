@@ -34,6 +34,7 @@ class Lease:
         self.key: str = grant["key"]
         self.fence: int = grant["fence"]
         self.token: str = grant["token"]
+        self.run = (grant["attempt"], grant.get("scheduled_at")) if "attempt" in grant else None
         self.ttl, self.backoff = terms.ttl, Backoff(terms.ttl / 20)
         waited, left = grant["waited_ms"] / 1000, grant["left_ms"] / 1000
         # The gateway's clock measured the wait and may run fast, so the drift margin applies to it.

@@ -67,6 +67,10 @@ def is_valid_response(path: str, response: JsonObject) -> bool:
         return is_delivery(response)
     if verb == "rebalance":
         return is_plan(response)
+    if verb == "retry":
+        return has_fields(response, is_allowed=bool, detail=str)
+    if verb in ("pause", "resume"):
+        return "pause" in response
     if verb == "unfreeze":
         return has_fields(response, was_frozen=bool)
     if verb == "begin":

@@ -531,6 +531,9 @@ class GatewayTransport:
             warn("the list is incomplete: %s", response.get("gaps"))
         return response["jobs"]
 
+    def control_job(self, op: str, key: str, fields: Fields) -> Steps[Any]:
+        return self._read(f"jobs/{quoted(key)}/{op}", None, in_millis(fields, millis))
+
     def inspect(self, key: str) -> Steps[Any]:
         return self._read(f"locks/{quoted(key)}", None)
 

@@ -9,9 +9,10 @@ import os
 import sys
 import weakref
 from collections.abc import Callable
+from datetime import datetime
 from typing import Any
 
-from ..block_stack import caller
+from ..block_stack import caller, open_blocks
 from ..drivers import eager, run
 from ..errors import ERROR_CLASSES, Cancelled, Error, JsonObject, Lost
 from ..holds import Held
@@ -31,6 +32,8 @@ class Turn(Held):
     """One run of a job. Finish it with `succeed` or `fail`, or `release` it to leave the job due.
     """
 
+    #: Which attempt this is for the period or version, starting at 1.
+    attempt: int
     _recorded: bool | None = None
     #: The outcome that was sent but not yet confirmed. Its caller may have been cancelled.
     _reported: bool | None = None
@@ -46,10 +49,17 @@ class Turn(Held):
         is_migration: bool,
     ) -> None:
         self._cancel, self._is_migration = cancel, is_migration
+        self.attempt, self._scheduled_at = handle.run or (1, None)
         # Set the runner now, so that `close` waits for this run even if it is not in a `with`
         # block.
         self._runner = weakref.ref(caller())
         super().__init__(transport, key, handle)
+
+    @property
+    def scheduled_at(self) -> datetime | None:
+        """The start of this run's period, with the offset of the job's time zone, or None for a
+        version. It is the same for a late start and for every retry, even after midnight."""
+        return datetime.fromisoformat(self._scheduled_at) if self._scheduled_at else None
 
     def succeed(self) -> None:
         """Records the run as successful. Raises Lost if another client may also run the job.
@@ -160,6 +170,21 @@ class Turn(Held):
         finally:
             self._runner = None
         self._recorded = ok
+
+
+def current_turn() -> Turn:
+    """Returns the turn of the innermost enclosing job, even inside another lock's block.
+
+        @client.once("report", cron="30 23 * * *", zone="Europe/Berlin")
+        def send_report():
+            send(day=current_turn().scheduled_at.date())
+
+    Raises RuntimeError if there is no enclosing job.
+    """
+    for _, held, _ in reversed(open_blocks()):
+        if isinstance(held, Turn):
+            return held
+    raise RuntimeError("`current_turn()` must be called inside a job's work or `with` block")
 
 
 def describe(failure: object, has_message: bool) -> str | None:

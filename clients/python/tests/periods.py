@@ -1,0 +1,64 @@
+"""A job's scheduled time and attempt, and the calls that retry, pause and resume it."""
+
+import asyncio
+from datetime import date, datetime, timedelta, timezone
+
+from leasehold_client import Invalid, JobFailed, JobMissed, current_turn
+
+from tests.site import SiteTest
+
+#: This evening is already the next day in UTC.
+RARE_EVENING = "CRON_TZ=America/New_York 0 30 23 1 7 ? 2020,2999"
+
+
+class PeriodsTest(SiteTest):
+    def test_a_retried_job_keeps_its_scheduled_day(self) -> None:
+        runs = []
+
+        @self.first.once("evening", cron=RARE_EVENING, retries=1)
+        @self.first.locked("evening/inner")
+        def report() -> str:
+            scheduled = current_turn().scheduled_at
+            assert scheduled == datetime(2020, 7, 2, 3, 30, tzinfo=timezone.utc)
+            runs.append((scheduled.date(), current_turn().attempt))
+            if len(runs) < 3:
+                raise ZeroDivisionError
+            return "sent"
+
+        self.assertRaises(Invalid, self.second.retry_job, "evening")
+        self.assertRaises(ZeroDivisionError, report)
+        self.assertRaises(JobFailed, report)
+        self.assertTrue(self.second.retry_job("evening", "fixed"))
+        self.assertEqual(report(), "sent")
+        self.assertEqual(runs, [(date(2020, 7, 1), attempt) for attempt in (1, 2, 3)])
+        retry = self.second.retry_job("evening")
+        self.assertFalse(retry)
+        self.assertIn("has succeeded", retry.detail)
+        with self.first.lock("evening/inner"):
+            self.assertRaises(RuntimeError, current_turn)
+
+    def test_a_job_is_paused_and_resumed(self) -> None:
+        self.first.run_job("audited", lambda _: None, version="1")
+        end = datetime.now(timezone.utc).replace(microsecond=0) + timedelta(hours=1)
+        pause = self.second.pause_job("audited", "audit", until=end)
+        self.assertEqual(pause["until_unix_ms"], end.timestamp() * 1000)
+        self.assertRaises(JobMissed, self.first.begin, "audited", version="2")
+        self.assertRaises(Invalid, self.second.pause_job, "audited", "", until=end, duration=60)
+        self.assertIsNone(self.second.pause_job("audited", "longer")["until_unix_ms"])
+        self.assertEqual([self.second.resume_job("audited") for _ in range(2)], [True, False])
+        self.assertTrue(self.first.run_job("audited", lambda _: None, version="2"))
+
+    def test_the_async_calls_retry_an_earlier_version(self) -> None:
+        async def main() -> None:
+            client = self.first
+            turn = await client.begin_async("earlier", version="1")
+            self.assertEqual((turn.attempt, turn.scheduled_at), (1, None))
+            await turn.fail_async()
+            await (await client.begin_async("earlier", version="2")).succeed_async()
+            pause = await client.pause_job_async("earlier", "audit", duration=timedelta(hours=1))
+            self.assertEqual(pause["until_unix_ms"] - pause["since_unix_ms"], 3_600_000)
+            self.assertTrue(await client.retry_job_async("earlier", version="1"))
+            self.assertTrue(await client.resume_job_async("earlier"))
+            await (await client.begin_async("earlier", version="1")).succeed_async()
+
+        asyncio.run(main())
