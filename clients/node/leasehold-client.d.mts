@@ -93,6 +93,9 @@ export function now(): number;
  */
 export function current<Hold extends Held | HeldAll = Held | HeldAll>(): Hold;
 
+/** The turn of the innermost enclosing job, even inside another lock's block. Otherwise like `current`. */
+export function currentTurn(): Turn;
+
 /**
  * Replaces a file as a whole. Throws Stale if the file has seen a greater fence. Needs the native
  * engine.
@@ -376,6 +379,12 @@ export class Partition extends Held {
 
 /** The run of a job. Say how it ended: `succeed`, `fail`, or `release` to give it back. */
 export class Turn extends Held {
+  /** Which attempt this is for the period or version, starting at 1. */
+  readonly attempt: number;
+  /** The start of the run's period, which is the same for every retry. `null` for a version. */
+  readonly scheduledAt: Date | null;
+  /** The day of `scheduledAt` in the job's time zone, such as "2027-03-01". */
+  readonly scheduledDate: string | null;
   /** Records that the work is done. Throws Lost if another client may also do it. */
   succeed(): Promise<void>;
   /**
@@ -651,6 +660,15 @@ export class Client {
   ): Promise<boolean>;
   /** The jobs whose keys begin with `prefix`, each with its health and its last runs. */
   jobs(prefix?: string): Promise<Job[]>;
+  /**
+   * Lets the next caller run a job's failed period or version again, or an earlier `version`. If the
+   * job is running or has succeeded, or the failed period is over, `isAllowed` is false.
+   */
+  retryJob(key: string, options?: { reason?: string; version?: string }): Promise<{ isAllowed: boolean; detail: string }>;
+  /** Keeps a job from starting and from raising alarms until `resumeJob`, `for` a time or `until` a date. */
+  pauseJob(key: string, options: { reason: string; for?: Duration; until?: Date }): Promise<Pause>;
+  /** Lifts a pause, and returns whether the job was paused. */
+  resumeJob(key: string): Promise<boolean>;
 }
 
 // BEGIN schema

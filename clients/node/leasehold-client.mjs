@@ -6,7 +6,7 @@
 import "./src/host.mjs";
 
 export {
-  Client, Held, HeldAll, Leader, Partition, Transaction, Turn, current, now,
+  Client, Held, HeldAll, Leader, Partition, Transaction, Turn, current, currentTurn, now,
   createTransactionTables, idempotencyMiddleware, transactionTables, useOpenTelemetry, usePrometheus,
   REDIS_FENCE_SCRIPT, checkFenced, fenceSql, redisFenceKey, staleFromRedis, writeFenced,
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,

@@ -31,7 +31,7 @@ async function run(file) {
 }
 
 const list = (folder) => fs.readdirSync(here + folder).map((file) => folder + file);
-const inBothWays = ["ends", "ids", "patterns", "runs", "shapes", "stops"].map((it) => `tests/${it}.mjs`);
+const inBothWays = ["ends", "ids", "patterns", "periods", "runs", "shapes", "stops"].map((it) => `tests/${it}.mjs`);
 const own = WAY === "native"
   ? [...list("tests/native/"), ...inBothWays]
   : list("tests/").filter((file) => !/site|steps|relay|port|scenes|programs/.test(file));

@@ -5,7 +5,7 @@
 const { watchHandlers } = require("./blocks.cjs");
 const { Context } = require("./calls/context.cjs");
 const { checkIdempotencyOptions, transact, withIdempotencyKey } = require("./calls/idempotency.cjs");
-const { begin, runJob } = require("./calls/jobs.cjs");
+const { begin, pauseJob, retryJob, runJob } = require("./calls/jobs.cjs");
 const { NotAcquired, Unavailable, Unsupported, anyOf } = require("./errors.cjs");
 const { Gateways } = require("./http/gateways.cjs");
 const { Held, HeldAll, Leader, Partition } = require("./held.cjs");
@@ -337,6 +337,22 @@ class Client {
 
   async jobs(prefix = "") {
     return this.#transport.jobs(prefix);
+  }
+
+  /** @param {string} key @param {{ reason?: string, version?: string }} options */
+  retryJob(key, options = {}) {
+    return retryJob(this.#context, key, options);
+  }
+
+  /** @param {string} key @param {unknown} options */
+  pauseJob(key, options) {
+    return pauseJob(this.#context, key, options);
+  }
+
+  /** @param {string} key */
+  async resumeJob(key) {
+    checkKey(key);
+    return (await this.#transport.controlJob("resume", key, {})).pause !== null;
   }
 
   /** @param {string} key @param {JobOptions} options */

@@ -285,6 +285,10 @@ class Turn extends Held {
   /** @param {Lease} lease @param {OpenHolds} open @param {boolean} storesMessages @param {boolean} isOutsideEffect */
   constructor(lease, open, storesMessages, isOutsideEffect) {
     super(lease, open);
+    const { attempt = 1, scheduled_at: time } = lease.run ?? {};
+    this.attempt = attempt;
+    this.scheduledAt = time ? new Date(time) : null;
+    this.scheduledDate = time ? time.split("T")[0] : null;
     this.#storesMessages = storesMessages;
     this.#isOutsideEffect = isOutsideEffect;
   }

@@ -137,6 +137,11 @@ class GatewayTransport {
     return (await this.#context.send(path, fields, REQUEST_TIMEOUT, signal)).answer;
   }
 
+  /** @type {Transport["controlJob"]} */
+  async controlJob(op, key, fields) {
+    return (await this.#context.send(pathOf("jobs", key, op), fields, REQUEST_TIMEOUT)).answer;
+  }
+
   /** @type {Transport["freeze"]} */
   async freeze(key, options) {
     const path = pathOf("locks", key, "freeze");

@@ -3,6 +3,7 @@
 
 const { version } = require("../package.json");
 const { current } = require("./blocks.cjs");
+const { currentTurn } = require("./calls/jobs.cjs");
 const { Client } = require("./client.cjs");
 const {
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
@@ -19,7 +20,7 @@ const { now } = require("./time.cjs");
 const { createTransactionTables, transactionTables } = require("./transactions/drivers.cjs");
 
 module.exports = {
-  Client, Held, HeldAll, Leader, Partition, Transaction, Turn, current, now,
+  Client, Held, HeldAll, Leader, Partition, Transaction, Turn, current, currentTurn, now,
   createTransactionTables, idempotencyMiddleware, transactionTables, useOpenTelemetry, usePrometheus,
   REDIS_FENCE_SCRIPT, checkFenced, fenceSql, redisFenceKey, staleFromRedis, writeFenced,
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,

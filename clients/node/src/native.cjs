@@ -81,11 +81,12 @@ class NativeLease {
   #unwatch;
   #hasEnded = false;
 
-  /** @param {string} key @param {number[]} grant */
-  constructor(key, [number, fence]) {
+  /** @param {string} key @param {[number, number, Lease["run"]]} grant */
+  constructor(key, [number, fence, run]) {
     this.key = key;
     this.number = number;
     this.fence = fence;
+    this.run = run;
   }
 
   /** @returns {number} */
@@ -294,6 +295,11 @@ class NativeTransport {
   /** @type {Transport["jobs"]} */
   async jobs(prefix) {
     return valueOf(await this.#send("jobs", { prefix }));
+  }
+
+  /** @type {Transport["controlJob"]} */
+  async controlJob(op, key, fields) {
+    return valueOf(await this.#send(op, { key, ...fields }));
   }
 
   /** @type {Transport["inspect"]} */

@@ -67,6 +67,8 @@ export interface Outcome {
 export interface Lease {
   readonly key: string;
   readonly fence: number;
+  /** The fields of a job run's grant. */
+  readonly run?: { attempt: number; scheduled_at?: string };
   /** Returns the milliseconds until the loss, or 0 once the hold is lost or released. */
   remaining(): number;
   /** Calls `notify` on loss. Only one listener is supported. `left` is at most `remaining()`. */
@@ -98,6 +100,7 @@ export interface Transport {
   take(key: string, rate: string, options: RateOptions): Promise<JsonObject>;
   leader(key: string): Promise<any>;
   jobs(prefix: string): Promise<any[]>;
+  controlJob(op: "retry" | "pause" | "resume", key: string, fields: JsonObject): Promise<JsonObject>;
   inspect(key: string): Promise<JsonObject>;
   history(key: string, at?: number, since?: number): Promise<JsonObject>;
   breakLock(key: string, fence?: number, reason?: string): Promise<any[]>;

@@ -1,10 +1,10 @@
-// Starts a job's run, and records the outcome of its work.
+// Starts a job's run and records the outcome of its work, and retries or pauses a job.
 "use strict";
 
-const { holdsKey } = require("../blocks.cjs");
+const { blocks, holdsKey } = require("../blocks.cjs");
 const { JobFailed, JobMissed, Nested, skipOf } = require("../errors.cjs");
 const { Turn } = require("../held.cjs");
-const { checkOwnKey } = require("../input.cjs");
+const { checkKey, checkOptions, checkOwnKey, whole } = require("../input.cjs");
 const { traced } = require("../spans.cjs");
 const { rejectJobInTransaction } = require("../transactions/kept.cjs");
 const { NotRun, rejectOpenStream } = require("../work.cjs");
@@ -69,4 +69,25 @@ async function run(context, turn, work, options) {
   return null;
 }
 
-module.exports = { begin, runJob };
+/** Returns the turn of the innermost enclosing job. */
+const currentTurn = () => blocks().map(({ held }) => held).filter((held) => held instanceof Turn).at(-1);
+
+/** @param {Context} context @param {string} key @param {{ reason?: string, version?: string }} options */
+async function retryJob(context, key, options) {
+  checkKey(key);
+  const { reason, version } = checkOptions(options, ["reason", "version"]);
+  const answer = await context.transport.controlJob("retry", key, { reason, version });
+  return { isAllowed: answer.is_allowed, detail: answer.detail };
+}
+
+/** @param {Context} context @param {string} key @param {unknown} options */
+async function pauseJob(context, key, options) {
+  checkKey(key);
+  const { reason, for: length, until } = checkOptions(options, ["reason", "for", "until"]);
+  // An invalid date would be sent as null, and pause the job forever.
+  if (until !== undefined && !Number.isFinite(until?.getTime?.())) throw new TypeError("`until` must be a valid Date");
+  const fields = { reason, for_ms: whole(length), until_unix_ms: until?.getTime() };
+  return (await context.transport.controlJob("pause", key, fields)).pause;
+}
+
+module.exports = { begin, currentTurn, pauseJob, retryJob, runJob };

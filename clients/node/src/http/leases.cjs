@@ -61,6 +61,7 @@ class GatewayLease {
     this.key = key;
     /** @type {number} */
     this.fence = fence;
+    this.run = kind === "jobs" ? { attempt: grant.attempt, scheduled_at: grant.scheduled_at } : undefined;
     this.#context = context;
     this.#kind = kind;
     // The gateway's clock measured the wait and may run fast, so the drift margin applies to it.

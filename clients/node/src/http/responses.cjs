@@ -28,6 +28,11 @@ function isValidResponse(/** @type {string} */ path, /** @type {JsonObject} */ a
     case "rebalance":
       return [answer.release, answer.acquire, answer.warnings].every(Array.isArray) &&
         [answer.wanted, answer.again_ms].every(isCount);
+    case "retry":
+      return typeof answer.is_allowed === "boolean";
+    case "pause":
+    case "resume":
+      return "pause" in answer;
     case "unfreeze":
       return typeof answer.was_frozen === "boolean";
     case "begin":
