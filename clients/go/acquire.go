@@ -26,6 +26,7 @@ type grantPart struct {
 	Key    string // set only for a pool
 	Fence  uint64
 	LeftMs int64 `json:"left_ms"`
+	runInfo
 }
 
 func (g *grant) numbers() (numbers []int64) {
@@ -215,6 +216,7 @@ func (a *pendingHold) acceptParts(waitedMs int64, parts []grantPart) error {
 	h.fences, h.numbers = h.inline.fences[:0], h.inline.numbers[:0]
 	for _, part := range parts {
 		h.fences, h.numbers, remainingMs = append(h.fences, part.Fence), append(h.numbers, part.Hold), append(remainingMs, part.LeftMs)
+		h.run = part.runInfo
 	}
 	return a.track(waitedMs, remainingMs)
 }

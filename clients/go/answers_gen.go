@@ -176,6 +176,16 @@ type rebalance struct {
 	Warnings []string `json:"warnings"`
 }
 
+// Retry is the result of a request to retry a job.
+type Retry struct {
+	// What happens next or why nothing does, as a clause whose subject is the job.
+	Detail string `json:"detail"`
+	// Whether the job may now run again. If false, nothing was changed.
+	IsAllowed bool `json:"is_allowed"`
+	// The key.
+	Key string `json:"key"`
+}
+
 // OperatorAction is an operator's action on a key. Truncated strings end with "…".
 type OperatorAction struct {
 	// When it happened.

@@ -125,7 +125,7 @@ type Client struct {
 	isLogging atomic.Bool // Client.log has a message in flight
 
 	callbacks  sync.WaitGroup // calls that run a callback under a hold
-	lockerKeys sync.Map       // keys held by a Locker
+	lockerKeys sync.Map       // the *Hold of each key held by a Locker
 	closing    chan struct{}
 	idle       chan struct{} // closed once Close was called and all callbacks have returned
 	closed     chan struct{} // closed once all children have exited

@@ -30,9 +30,9 @@ type JobLocker[L Unlocker] struct {
 // With [Every] or [Cron], a job runs once per period. Without a schedule, the locker only prevents
 // overlapping runs, so an instance that starts slightly late repeats a short job.
 //
-// gocron does not report results to a locker, so every run is recorded as a success. The task also
-// gets no fencing token, and is not notified if the lock is lost. To avoid these limits, call
-// [Client.RunJob] inside the task instead of using a locker.
+// gocron does not report results to a locker or pass its context to the task, so every run is
+// recorded as a success, and the task must get its run from [JobLocker.Run]. To avoid these limits,
+// call [Client.RunJob] inside the task instead of using a locker.
 func Locker[L Unlocker](client *Client, options ...Option) *JobLocker[L] {
 	_ = any(unlockFunc(nil)).(L) // panic on a wrong L now, rather than with a lock held
 	return &JobLocker[L]{client, slices.Clone(options)}
@@ -44,27 +44,43 @@ func (l *JobLocker[L]) Lock(ctx context.Context, key string) (lock L, err error)
 	if err := l.client.registerCallback(); err != nil {
 		return lock, err
 	}
-	end, err := l.begin(ctx, key)
+	hold, err := l.begin(ctx, key)
 	if err != nil {
 		l.client.callbacks.Done()
 		return lock, err
 	}
-	task := new(int)
-	l.client.lockerKeys.Store(key, task)
+	l.client.lockerKeys.Store(key, hold)
 	return any(unlockFunc(sync.OnceValue(func() error {
 		defer l.client.callbacks.Done()
-		l.client.lockerKeys.CompareAndDelete(key, task)
-		return end()
+		l.client.lockerKeys.CompareAndDelete(key, hold)
+		if hold.isRun {
+			return (&Run{hold}).Succeed()
+		}
+		return hold.Release()
 	}))).(L), nil
 }
 
-func (l *JobLocker[L]) begin(ctx context.Context, key string) (end func() error, err error) {
-	if slices.ContainsFunc(l.options, func(option Option) bool { return option.ops == "begin" }) {
-		run, err := l.client.beginJob(ctx, key, l.options)
-		return run.Succeed, err
+func (l *JobLocker[L]) begin(ctx context.Context, key string) (*Hold, error) {
+	isForJob := func(option Option) bool { return option.ops == "begin" || option.name == "version" }
+	if !slices.ContainsFunc(l.options, isForJob) {
+		return l.client.TryAcquire(ctx, key, l.options...)
 	}
-	hold, err := l.client.TryAcquire(ctx, key, l.options...)
-	return hold.Release, err
+	run, err := l.client.beginJob(ctx, key, l.options)
+	if err != nil {
+		return nil, err
+	}
+	return run.Hold, nil
+}
+
+// Run returns the run of the gocron job with this name, which has its scheduled time, attempt,
+// fencing token and context. It returns nil if the task is not running or its locker has no schedule.
+//
+//	gocron.NewTask(func() { report(locker.Run("report").ScheduledAt()) })
+func (l *JobLocker[L]) Run(name string) *Run {
+	if hold, isHeld := l.client.lockerKeys.Load(name); isHeld && hold.(*Hold).isRun {
+		return &Run{hold.(*Hold)}
+	}
+	return nil
 }
 
 // checkNotHeldByLocker rejects a job whose key is held by this client's Locker. The usual nesting

@@ -42,6 +42,7 @@ type Hold struct {
 	}
 
 	isRun          bool        // the hold is a job run
+	run            runInfo     // job runs only
 	storesMessages bool        // see Config.FailureMessages
 	isContextUsed  atomic.Bool // the work has used the context, so it may notice a loss
 

@@ -60,6 +60,27 @@ func (c *Client) Jobs(ctx context.Context, prefix string) ([]Job, error) {
 	return query[[]Job](ctx, c, newRequest("jobs", field{"prefix", prefix}))
 }
 
+// RetryJob lets the next caller run a failed job again, for its last period or version, or for an
+// earlier [Version]. It does not start the job. If the job is running or has succeeded, or the failed
+// period is over, nothing changes and IsAllowed is false.
+func (c *Client) RetryJob(ctx context.Context, key, reason string, options ...Option) (Retry, error) {
+	return query[Retry](ctx, c, onKey("retry", key, field{"reason", reason}), options...)
+}
+
+// PauseJob keeps a job from starting and from raising alarms until [Client.ResumeJob] is called, or
+// until the time set by [For] or [Until]. A run in progress continues. It returns [ErrInvalid] if the
+// job has never been called.
+func (c *Client) PauseJob(ctx context.Context, key, reason string, options ...Option) (Pause, error) {
+	change, err := query[struct{ Pause Pause }](ctx, c, onKey("pause", key, field{"reason", reason}), options...)
+	return change.Pause, err
+}
+
+// ResumeJob lifts a pause, and reports whether the job was paused.
+func (c *Client) ResumeJob(ctx context.Context, key string) (bool, error) {
+	change, err := query[struct{ Pause *Pause }](ctx, c, onKey("resume", key))
+	return change.Pause != nil, err
+}
+
 // History returns a key's recorded holds and job runs. Filter them with [At], [Since] and [Until].
 func (c *Client) History(ctx context.Context, key string, options ...Option) (History, error) {
 	return query[History](ctx, c, onKey("history", key), options...)

@@ -17,6 +17,36 @@ import (
 // Release gives up the job without a result, so that another client can run it.
 type Run struct{ *Hold }
 
+// runInfo is the part of a grant that describes a job run.
+type runInfo struct {
+	Attempt     int
+	ScheduledAt *time.Time `json:"scheduled_at"`
+}
+
+// CurrentRun returns the innermost job run whose context ctx is derived from, or nil.
+//
+//	day := leasehold.CurrentRun(ctx).ScheduledAt().Format(time.DateOnly)
+func CurrentRun(ctx context.Context) *Run {
+	for h, _ := ctx.Value(holdKey{}).(*Hold); h != nil; h, _ = h.ctx.Value(holdKey{}).(*Hold) {
+		if h.isRun {
+			return &Run{h}
+		}
+	}
+	return nil
+}
+
+// ScheduledAt returns the start of the run's period, with the offset of the job's time zone. It is
+// the same for a late start and for every retry, even after midnight. It is zero for a version.
+func (r *Run) ScheduledAt() time.Time {
+	if r.run.ScheduledAt == nil {
+		return time.Time{}
+	}
+	return *r.run.ScheduledAt
+}
+
+// Attempt returns which attempt this is for the period or version, starting at 1.
+func (r *Run) Attempt() int { return r.run.Attempt }
+
 // A Skip explains why a job was skipped. As an error, it matches [ErrSkipped].
 type Skip struct {
 	// Reason is "done", "running", "too_soon" or "paused". Only "done" means that the work is done.
@@ -30,7 +60,7 @@ func (s *Skip) Unwrap() error { return ErrSkipped }
 
 // RunJob runs work if the job is due, records the outcome, and reports whether work was called. The
 // schedule is [Every], [Cron] or [Version]. RunJob does not schedule future runs, so call it from
-// your scheduler on every instance.
+// your scheduler on every instance. In work, [CurrentRun] gives the scheduled time and the attempt.
 //
 //	ran, err := client.RunJob(ctx, "report", leasehold.Cron("CRON_TZ=UTC 0 3 * * *"),
 //		func(ctx context.Context, fence uint64) error {

@@ -60,9 +60,10 @@ func Every(d time.Duration) Option {
 	return Option{"begin", "every_ms", durationValue("Every", d)}
 }
 
-// For is an option for a freeze. How long the freeze lasts. Default and maximum: 366 days.
+// For is an option for a freeze or a pause. How long the freeze lasts. Default and maximum: 366
+// days. A pause has no limit by default.
 func For(d time.Duration) Option {
-	return Option{"freeze", "for_ms", durationValue("For", d)}
+	return Option{"freeze pause", "for_ms", durationValue("For", d)}
 }
 
 // Keep is an option for an idempotency key. How long to remember the id after its work is done.
@@ -169,14 +170,16 @@ func Units(n int) Option {
 	return Option{"acquire acquire_all acquire_any", "units", n}
 }
 
-// Until is an option for a history. Only holds and runs that were active at or before this time.
+// Until is an option for a history or a pause. Only holds and runs that were active at or before
+// this time. For a pause, it is the time at which the pause ends.
 func Until(t time.Time) Option {
-	return Option{"history", "until_unix_ms", t.UnixMilli()}
+	return Option{"history pause", "until_unix_ms", t.UnixMilli()}
 }
 
-// Version is an option for a job. Run once for this version. See also [Client.Migrate].
+// Version is an option for a job or a retry. Run once for this version. For a retry, it names the
+// version to retry. See also [Client.Migrate].
 func Version(text string) Option {
-	return Option{"begin", "version", text}
+	return Option{"begin retry", "version", text}
 }
 
 // Zone is an option for a job. The time zone for [Cron]. Required if the host's zone or "CRON_TZ"

@@ -24,9 +24,11 @@ CALLS = {
     "take": "a rate",
     "history": "a history",
     "freeze": "a freeze",
+    "pause": "a pause",
+    "retry": "a retry",
 }
 #: The fields that come from the arguments of a call.
-ARGUMENTS = {"key", "keys", "migration", "trigger", "take.rate", "campaign.note", "freeze.reason"}
+ARGUMENTS = {"key", "keys", "migration", "trigger", "take.rate", "campaign.note", "reason"}
 #: The fields that hand-written code sets. Each gets a constant listing its requests.
 BY_HAND = {"wait_ms": "waitOps", "within": "withinOps", "fingerprint": "payloadOps"}
 OPTION_NAMES = {"ttl_ms": "TTL", "on_deadlock": "FailOnDeadlock", "away": "FailOpen"}
@@ -44,13 +46,15 @@ CHOICES = {
 REMARKS = {
     "max_hold_ms": "Its context is canceled a twentieth of the TTL earlier.",
     "detached": "See [Hold.Detach].",
-    "version": "See also [Client.Migrate].",
+    "version": "For a retry, it names the version to retry. See also [Client.Migrate].",
+    "for_ms": "A pause has no limit by default.",
+    "until_unix_ms": "For a pause, it is the time at which the pause ends.",
     "no_later_than_ms": "A missed period returns [ErrJobMissed].",
     "newest": "See [ErrSuperseded].",
 }
 
 #: The client's response types. The types of their fields are generated too.
-ANSWERS = ["Party", "Line", "Event", "Job", "History", "Decision", "Frozen", "Rebalance"]
+ANSWERS = ["Party", "Line", "Event", "Job", "History", "Decision", "Frozen", "Rebalance", "Retry"]
 TYPE_NAMES = {"Line": "Status", "Rebalance": "rebalance"}
 HAND_WRITTEN_TYPES = {"Problem"}
 #: A leader is returned as a Party.
