@@ -22,7 +22,7 @@ REMARKS = {
 }
 
 #: The response types that calls return. The types of their fields are generated too.
-ANSWERS = ["Decision", "Event", "Frozen", "History", "Job", "Leader", "Line", "Rebalance"]
+ANSWERS = ["Decision", "Event", "Frozen", "History", "Job", "Leader", "Line", "Rebalance", "Retry"]
 
 #: The released records with these names cannot gain fields, because a new component would change
 #: their constructors, patterns and equality.

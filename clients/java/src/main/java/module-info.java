@@ -21,6 +21,7 @@ module leasehold {
     exports leasehold.credentials;
     exports leasehold.fence;
     exports leasehold.jdbc;
+    exports leasehold.jobs;
     exports leasehold.micrometer;
     exports leasehold.otel;
     exports leasehold.shedlock;

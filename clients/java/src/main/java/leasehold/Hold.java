@@ -1,6 +1,7 @@
 package leasehold;
 
 import java.time.Duration;
+import java.time.OffsetDateTime;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -54,6 +55,36 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
     /** Returns the fencing token, a number that is greater for each later holder of the key. */
     public final long fence() {
         return lease.fence();
+    }
+
+    /**
+     * Returns the start of this job run's period, with the offset of the job's time zone. It is the same for a late
+     * start and for every retry, so use it instead of the current time to decide which day to work on.
+     *
+     * @throws IllegalStateException if this is not a run of a periodic job or of a ShedLock task with a known cron
+     */
+    public final OffsetDateTime scheduledAt() {
+        String time = runInfo().scheduledAt();
+        if (time == null) {
+            throw new IllegalStateException("the job \"" + key() + "\" has no periods, so it has no scheduled time");
+        }
+        return OffsetDateTime.parse(time);
+    }
+
+    /**
+     * Returns which attempt this job run is for its period or version, starting at 1.
+     *
+     * @throws IllegalStateException if this is not a job run
+     */
+    public final int attempt() {
+        return runInfo().attempt();
+    }
+
+    private Lease.RunInfo runInfo() {
+        if (!lease.isRun()) {
+            throw new IllegalStateException("the hold on \"" + key() + "\" is not a job run. Use the job's own hold");
+        }
+        return lease.run();
     }
 
     /** Returns the time until the lock is lost if no renewal succeeds, or zero once it is lost or released. */

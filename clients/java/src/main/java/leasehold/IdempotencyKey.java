@@ -71,8 +71,8 @@ public final class IdempotencyKey {
         }
 
         @Override
-        public Object asTrigger(Object schedule) {
-            return ((Schedule) schedule).ofTrigger();
+        public Object asTrigger(Object schedule, String version) {
+            return ((Schedule) schedule).ofTrigger(version);
         }
 
         @Override

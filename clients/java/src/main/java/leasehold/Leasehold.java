@@ -28,6 +28,7 @@ import leasehold.internal.Json;
 import leasehold.internal.Log;
 import leasehold.internal.Program;
 import leasehold.internal.Threads;
+import leasehold.jobs.JobControl;
 
 /**
  * A client for one store. It is thread-safe, so an application needs only one. See the
@@ -421,6 +422,11 @@ public final class Leasehold implements AutoCloseable {
         return Json.objects(connection.call(Fields.op("jobs").with("prefix", prefix)));
     }
 
+    /** Returns the calls that retry, pause and resume a job. This does not send a request. */
+    public JobControl job(String key) {
+        return new Run.Control(connection, Objects.requireNonNull(key, "key"));
+    }
+
     /** Returns a key's recent holds and job runs, as JSON. Convert it with {@link leasehold.answers.History#of}. */
     public Map<String, Object> history(String key) {
         return Json.object(connection.call(Fields.op("history", key)));
@@ -428,12 +434,12 @@ public final class Leasehold implements AutoCloseable {
 
     /** Returns a key's holds and job runs that were active at the given time. */
     public Map<String, Object> historyAt(String key, Instant at) {
-        return history(key, "at", at);
+        return connection.history(key, "at", at);
     }
 
     /** Returns a key's holds and job runs that were active at or after the given time. */
     public Map<String, Object> historySince(String key, Instant since) {
-        return history(key, "since", since);
+        return connection.history(key, "since", since);
     }
 
     /**
@@ -462,13 +468,6 @@ public final class Leasehold implements AutoCloseable {
     /** Returns how many of this client's holds are neither released nor lost. This does not send a request. */
     public int openHolds() {
         return connection.openHolds();
-    }
-
-    private Map<String, Object> history(String key, String name, Instant time) {
-        if (time.isBefore(Instant.EPOCH)) {
-            throw new IllegalArgumentException("`" + name + "` must be after 1970, but is " + time);
-        }
-        return Json.object(connection.call(Fields.op("history", key).with(name + "_unix_ms", time.toEpochMilli())));
     }
 
     private <E extends Exception> void runInScope(Hold run, Task<E> work) throws E {

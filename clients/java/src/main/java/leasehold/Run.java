@@ -2,14 +2,21 @@ package leasehold;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import leasehold.answers.Pause;
+import leasehold.answers.Retry;
 import leasehold.internal.AmbientTransaction;
 import leasehold.internal.Fields;
+import leasehold.internal.Json;
 import leasehold.internal.Lease;
+import leasehold.jobs.JobControl;
 
 /**
  * The hold on a running job. Finish it with {@link #succeed} or {@link #fail}. If it is released without an outcome,
@@ -49,6 +56,46 @@ public final class Run extends Hold {
             } catch (LeaseholdException e) {
                 connection.log().error("the outcome of job \"" + key() + "\" was not recorded, so it may run again", e);
             }
+        }
+    }
+
+    record Control(Connection connection, String key) implements JobControl {
+        @Override
+        public Retry retry(String reason) {
+            return Retry.of(send("retry", reason, Fields.NONE));
+        }
+
+        @Override
+        public Retry retry(String reason, String version) {
+            return Retry.of(send("retry", reason, Fields.NONE.with("version", version)));
+        }
+
+        @Override
+        public Pause pause(String reason) {
+            return pauseWith(reason, Fields.NONE);
+        }
+
+        @Override
+        public Pause pause(String reason, Duration time) {
+            return pauseWith(reason, Fields.NONE.withTime("for", time));
+        }
+
+        @Override
+        public Pause pause(String reason, Instant until) {
+            return pauseWith(reason, Fields.NONE.with("until_unix_ms", until.toEpochMilli()));
+        }
+
+        @Override
+        public boolean resume() {
+            return Json.object(connection.call(Fields.op("resume", key))).get("pause") != null;
+        }
+
+        private Pause pauseWith(String reason, Fields end) {
+            return Pause.of(Json.object(send("pause", reason, end).get("pause")));
+        }
+
+        private Map<String, Object> send(String op, String reason, Fields more) {
+            return Json.object(connection.call(Fields.op(op, key).with("reason", reason).with(more)));
         }
     }
 

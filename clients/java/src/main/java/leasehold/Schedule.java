@@ -130,8 +130,8 @@ public final class Schedule {
         return with("migration", true);
     }
 
-    Schedule ofTrigger() {
-        return with("trigger", true);
+    Schedule ofTrigger(String version) {
+        return (version == null ? this : with("version", version)).with("trigger", true);
     }
 
     Consumer<Skip> onSkip() {

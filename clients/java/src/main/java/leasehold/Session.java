@@ -306,7 +306,9 @@ final class Session {
         List<Lease> late = new ArrayList<>();
         for (Map<String, Object> hold : holds) {
             String key = holds.size() == 1 && hold.get("key") instanceof String member ? member : keys.get(all.size());
-            Lease lease = new Lease((Long) hold.get("hold"), key, (Long) hold.get("fence"), isRun, this::now,
+            Lease.RunInfo run = !isRun ? null
+                    : new Lease.RunInfo(((Long) hold.get("attempt")).intValue(), (String) hold.get("scheduled_at"));
+            Lease lease = new Lease((Long) hold.get("hold"), key, (Long) hold.get("fence"), run, this::now,
                     this::signal, losses::add);
             long left = (Long) hold.get("left_ms");
             all.add(lease);

@@ -206,6 +206,14 @@ class AdaptersTest {
     }
 
     @Test
+    void aDeclaredScheduleGivesATaskAnAlarm() {
+        LockConfiguration task = task(ofHours(1), ZERO);
+        new LeaseholdLockProvider(client).expecting(task.getName(), Schedule.every(ofHours(1))).lock(task)
+                .orElseThrow().unlock();
+        assertEquals((Long) job().get("ended_unix_ms") + 65 * 60_000, job().get("overdue_unix_ms"));
+    }
+
+    @Test
     void lockAtMostForEndsATaskThatHangs() throws Exception {
         SimpleLock hanging = provider.lock(task(ofSeconds(5), ZERO)).orElseThrow();
         Hold hold = LeaseholdLockProvider.currentHold();

@@ -1,5 +1,6 @@
 package leasehold.internal;
 
+import java.util.function.UnaryOperator;
 
 /**
  * Gives the adapters access to package-private parts of {@code leasehold}. The adapters are in separate packages so
@@ -7,6 +8,9 @@ package leasehold.internal;
  * package, its types appear here as {@code Object}. The {@code Leasehold} class installs the bridge.
  */
 public abstract class Bridge {
+    /** Lets the starter replace the {@code Schedule} of the task that ShedLock is about to lock on this thread. */
+    public static final ThreadLocal<UnaryOperator<Object>> NEXT_TASK = new ThreadLocal<>();
+
     private static volatile Bridge installed;
 
     public static Bridge get() {
@@ -25,8 +29,8 @@ public abstract class Bridge {
 
     public abstract Object withoutMaxHold(Object options);
 
-    /** Returns a copy of a {@code Schedule} whose version only identifies one trigger of a scheduler. */
-    public abstract Object asTrigger(Object schedule);
+    /** Marks a {@code Schedule} as a scheduler's own. With a {@code version} for each trigger, every trigger runs. */
+    public abstract Object asTrigger(Object schedule, String version);
 
     /** Returns the request fields for an {@code IdempotencyKey}. */
     public abstract Fields fieldsOfId(Object id);

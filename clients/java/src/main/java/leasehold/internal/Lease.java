@@ -13,7 +13,8 @@ public final class Lease {
     private final long number;
     private final String key;
     private final long fence;
-    private final boolean isRun;
+    /** Null unless the hold is a job run. */
+    private final RunInfo run;
     private final Supplier<Moment> clock;
     private final Consumer<CompletableFuture<Void>> signal;
     private final Consumer<String> onLoss;
@@ -32,12 +33,16 @@ public final class Lease {
     /** Cleared on loss or release, because the thread is the weak key of a map that references this lease. */
     private Thread owner;
 
-    public Lease(long number, String key, long fence, boolean isRun, Supplier<Moment> clock,
+    /** A job run's attempt, and its scheduled time or null. */
+    public record RunInfo(int attempt, String scheduledAt) {
+    }
+
+    public Lease(long number, String key, long fence, RunInfo run, Supplier<Moment> clock,
             Consumer<CompletableFuture<Void>> signal, Consumer<String> onLoss) {
         this.number = number;
         this.key = key;
         this.fence = fence;
-        this.isRun = isRun;
+        this.run = run;
         this.clock = clock;
         this.signal = signal;
         this.onLoss = onLoss;
@@ -57,7 +62,11 @@ public final class Lease {
 
     /** Whether the hold is a job run. */
     public boolean isRun() {
-        return isRun;
+        return run != null;
+    }
+
+    public RunInfo run() {
+        return run;
     }
 
     /** Marks the thread as the only one that can release the hold, so the hold is lost if that thread exits. */

@@ -9,6 +9,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
 import leasehold.Hold;
 import leasehold.Leasehold;
 import leasehold.LockOptions;
@@ -37,6 +39,7 @@ public final class LeaseholdLockProvider implements LockProvider {
 
     private final Leasehold client;
     private final boolean keepsAlive;
+    private final Map<String, Schedule> schedules = new ConcurrentHashMap<>();
 
     /**
      * Creates a provider whose tasks lose their lock after {@code lockAtMostFor}. Another instance may run the task two
@@ -54,6 +57,18 @@ public final class LeaseholdLockProvider implements LockProvider {
     /** Returns a provider whose tasks keep their lock while they run. It replaces {@code KeepAliveLockProvider}. */
     public static LeaseholdLockProvider keepingAlive(Leasehold client) {
         return new LeaseholdLockProvider(client, true);
+    }
+
+    /**
+     * Declares when a task is triggered, so that it raises an alarm five minutes after a missing run. ShedLock does not
+     * pass this on, but the Spring Boot starter reads it from {@code @Scheduled}. The task runs regardless.
+     *
+     * @param schedule {@link Schedule#cron}, or {@link Schedule#every} for a fixed rate or delay
+     * @return this provider
+     */
+    public LeaseholdLockProvider expecting(String name, Schedule schedule) {
+        schedules.put(name, schedule);
+        return this;
     }
 
     /**
@@ -96,10 +111,13 @@ public final class LeaseholdLockProvider implements LockProvider {
         if (openLocks().stream().anyMatch(lock -> lock.client == client && lock.run.key().equals(task.getName()))) {
             return Optional.empty();
         }
-        // ShedLock does not pass the schedule, and a made-up period would make monitors report the job as overdue.
-        // Each trigger gets its own version instead.
-        Schedule schedule = (Schedule) Bridge.get()
-                .asTrigger(Schedule.version(UUID.randomUUID().toString()).atLeast(task.getLockAtLeastFor()));
+        // Each trigger gets its own version, because ShedLock allows several runs in one period.
+        String version = UUID.randomUUID().toString();
+        Schedule expected = schedules.getOrDefault(task.getName(), Schedule.version(version));
+        UnaryOperator<Object> starter = Bridge.NEXT_TASK.get();
+        Bridge.NEXT_TASK.remove();
+        expected = starter == null ? expected : (Schedule) starter.apply(expected);
+        Schedule schedule = (Schedule) Bridge.get().asTrigger(expected.atLeast(task.getLockAtLeastFor()), version);
         LockOptions options = LockOptions.defaults();
         try {
             return client.begin(task.getName(), schedule, keepsAlive ? options

@@ -7,10 +7,10 @@ import leasehold.micrometer.LeaseholdMetrics;
 import leasehold.otel.LeaseholdTracing;
 import leasehold.shedlock.LeaseholdLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -36,7 +36,7 @@ class AdapterConfiguration {
 
         @Bean
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static ShedLockResults leaseholdShedLockResults(BeanFactory beans) {
+        static ShedLockResults leaseholdShedLockResults(ConfigurableListableBeanFactory beans) {
             return new ShedLockResults(beans);
         }
     }

@@ -3,7 +3,9 @@ package leasehold.boot;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.stream.Stream;
 import leasehold.Hold;
+import leasehold.Run;
 import org.aopalliance.intercept.Joinpoint;
 
 /**
@@ -43,6 +45,19 @@ public final class CurrentHold {
                     + " Call the method on its Spring bean, not through `this`");
         }
         return holds.getFirst();
+    }
+
+    /**
+     * Returns the hold of the innermost {@link OncePerPeriod} method, even inside a {@link Locked} one. It has the
+     * run's {@linkplain Hold#scheduledAt scheduled time} and {@linkplain Hold#attempt attempt}.
+     *
+     * @throws IllegalStateException if this thread is not inside such a method
+     */
+    public static Hold run() {
+        return Stream.ofNullable(HOLDS.get()).flatMap(Deque::stream).flatMap(List::stream)
+                .filter(Run.class::isInstance).findFirst().orElseThrow(() -> new IllegalStateException("this thread is"
+                        + " not inside a @OncePerPeriod method. In a @SchedulerLock method, use"
+                        + " LeaseholdLockProvider.currentHold()"));
     }
 
     /** Throws if any annotated method on this thread has lost its lock. */

@@ -5,8 +5,11 @@ import java.lang.reflect.UndeclaredThrowableException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import leasehold.Hold;
+import leasehold.Leasehold;
 import leasehold.LeaseholdException;
 import leasehold.Schedule;
+import leasehold.Skip;
+import leasehold.internal.Bridge;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -33,11 +36,19 @@ final class JobInterceptor extends Interceptor {
         long start = System.nanoTime();
         String outcome = null;
         try {
-            outcome = client().runJob(plan.key(), schedule.onSkip(skip -> LOG.debug(skip.message())), plan.options(),
-                    hold -> {
-                        hasBegun.set(true);
-                        proceed(hold, call);
-                    }) ? "succeeded" : "skipped";
+            Leasehold client = client();
+            Schedule trigger = ((Schedule) Bridge.get().asTrigger(schedule, null)).onSkip(skip -> {
+                LOG.debug(skip.message());
+                JobCall.skipped(skip).report();
+            });
+            boolean hasRun = client.runJob(plan.key(), trigger, plan.options(), hold -> {
+                hasBegun.set(true);
+                proceed(hold, call);
+            });
+            if (hasRun) {
+                JobCall.RAN.report();
+            }
+            outcome = hasRun ? "succeeded" : "skipped";
         } catch (InterruptedException e) {
             throw forCaller(e, method, plan.key());
         } catch (LeaseholdException e) {
@@ -46,6 +57,7 @@ final class JobInterceptor extends Interceptor {
                 throw e;
             }
             LOG.warn(e.getMessage());
+            JobCall.skipped(new Skip("failed", e.getMessage())).report();
             outcome = "skipped";
         } finally {
             meters().record(Meters.JOB, method, outcome != null ? outcome : hasBegun.get() ? "failed" : "error", start);

@@ -9,13 +9,14 @@ import java.lang.annotation.Target;
 /**
  * Runs a {@code @Scheduled} method on only one instance in each {@code cron} or {@code fixedRate} period. The other
  * instances skip the call. The method runs through {@link leasehold.Leasehold#runJob}, so an exception is recorded as a
- * failure. Get the fencing token from {@link CurrentHold#get}.
+ * failure. Get the fencing token and the scheduled time from {@link CurrentHold#run}, and the outcome of a direct call
+ * from {@link JobCall}.
  *
  * <pre>
  * &#64;Scheduled(cron = "0 0 3 * * *", zone = "Europe/Berlin")
  * &#64;OncePerPeriod(key = "report", waitAtMost = "10m")
  * public void write() {
- *     sendReport(CurrentHold.get().fence());
+ *     sendReport(CurrentHold.run().scheduledAt().toLocalDate());
  * }
  * </pre>
  *
@@ -37,6 +38,12 @@ public @interface OncePerPeriod {
      * one takes over the job. Waiting occupies a scheduler thread. The format is the same as {@link Locked#waitAtMost}.
      */
     String waitAtMost() default "0";
+
+    /**
+     * Raises an alarm only if no run has succeeded for this long, such as {@code 26h}. By default, the job raises one
+     * after a failure, and five minutes after a missing trigger.
+     */
+    String alarmAfter() default "";
 
     /** The lease duration. See {@link Locked#ttl}. */
     String ttl() default "";

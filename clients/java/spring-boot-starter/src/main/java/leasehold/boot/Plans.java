@@ -21,6 +21,7 @@ import leasehold.LeaseholdException;
 import leasehold.LockOptions;
 import leasehold.Schedule;
 import leasehold.internal.boot.FencedMethod;
+import leasehold.internal.boot.Periods;
 import leasehold.internal.boot.Results;
 import leasehold.internal.boot.Serializers;
 import org.aopalliance.intercept.MethodInvocation;
@@ -398,7 +399,9 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         if (job.retries() < 0) {
             throw new IllegalArgumentException("`retries` must not be negative");
         }
-        return new Job(key, Periods.of(method, this::resolve).map(schedule -> schedule.retries(job.retries())),
+        String alarm = resolve(job.alarmAfter());
+        return new Job(key, Periods.of(method, this::resolve).map(schedule -> schedule.retries(job.retries()))
+                .map(schedule -> alarm.isEmpty() ? schedule : schedule.alarmAfter(time("alarmAfter", alarm))),
                 options(job.waitAtMost(), job.ttl(), job.maxHold()));
     }
 

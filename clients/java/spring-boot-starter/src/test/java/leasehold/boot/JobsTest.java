@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import leasehold.UnavailableException;
+import leasehold.internal.boot.Periods;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.junit.jupiter.api.AutoClose;
@@ -95,10 +96,6 @@ class JobsTest {
         @OncePerPeriod(key = "a")
         abstract void delayed();
 
-        @Scheduled(cron = "0 0 9 * * */2")
-        @OncePerPeriod(key = "a")
-        abstract void stepped();
-
         @Scheduled(cron = "@daily")
         @SchedulerLock(name = "a")
         @OncePerPeriod(key = "a")
@@ -164,7 +161,8 @@ class JobsTest {
     void thePeriodsEndAtSpringsTriggers() throws Exception {
         var method = Jobs.class.getMethod("byCron");
         for (String cron : List.of("0 0 9 13 * FRI", "0 0 9 1-7 * 1-2", "0 30 4 ? * 7", "0 0 0 L * *", "@weekly",
-                "0 0 0 ? * 5#2", "0 0 0 * * 5L", "0 0 0 1W */3 ?", "0 0 0 */10 * MON")) {
+                "0 0 0 ? * 5#2", "0 0 0 * * 5L", "0 0 0 1W */3 ?", "0 0 0 */10 * MON", "0 0 9 * * */2",
+                "0 0 9 * * TUE/2", "0 0 9 13 * 1-5/3,SAT")) {
             var schedule = Periods.of(method, text -> text.startsWith("$") ? cron : text).orElseThrow();
             site.other().runJob(cron, schedule, hold -> { });
             var job = site.other().jobs(cron).get(0);
@@ -179,7 +177,6 @@ class JobsTest {
     void aMistakeStopsTheStart() throws Exception {
         assertRefused("unscheduled", "exactly one");
         assertRefused("delayed", "`cron` or `fixedRate`");
-        assertRefused("stepped", "List the days");
         assertRefused("twice", "Remove one");
     }
 
