@@ -219,6 +219,14 @@ impl<R: Register> RegisterStore<R> {
         let failed = |failure: Failure| failure.during("inspect", self, Some(&key));
         Ok(snapshot.map_err(failed)?.view.parties(&bounds).collect())
     }
+
+    async fn open_as(&self, session: SessionId, terms: &Terms) -> Result<SessionId> {
+        self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
+        let prepared = self.service.prepare().await;
+        prepared.map_err(|failure| failure.during("open a session", self, None))?;
+        self.sessions.lock().open(session.clone(), terms.clone());
+        Ok(session)
+    }
 }
 
 #[async_trait]
@@ -228,12 +236,15 @@ impl<R: Register> Store for RegisterStore<R> {
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
-        self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
-        let prepared = self.service.prepare().await;
-        prepared.map_err(|failure| failure.during("open a session", self, None))?;
-        let session = SessionId::new(&random::token()?);
-        self.sessions.lock().open(session.clone(), terms.clone());
-        Ok(session)
+        self.open_as(SessionId::new(&random::token()?), terms).await
+    }
+
+    async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
+        self.open_as(SessionId::new(&random::session_bits(&claim.id).to_hex()), terms).await
+    }
+
+    fn session_for(&self, _terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        Some(SessionId::new(&random::session_bits(&claim.id).to_hex()))
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use leasehold_core::ClaimId;
 use leasehold_core::backoff::Backoff;
 use parking_lot::Mutex;
+use sha2::{Digest as _, Sha256};
 
 use crate::clock;
 use crate::error::{Error, ErrorKind, Result};
@@ -44,6 +45,14 @@ pub fn claim_id() -> Result<ClaimId> {
     let mut bytes = [0; 16];
     fill(&mut bytes)?;
     Ok(ClaimId::from_random(bytes))
+}
+
+/// Derives 128 bits for the id of a claim's [own session](crate::store::Store::session_for). They do
+/// not reveal the claim id.
+#[must_use]
+pub fn session_bits(claim: &ClaimId) -> ClaimId {
+    let hash = Sha256::new_with_prefix("session").chain_update(claim.as_bytes()).finalize();
+    ClaimId::from_random(std::array::from_fn(|at| hash[at]))
 }
 
 /// Returns an unguessable positive number with 63 random bits.

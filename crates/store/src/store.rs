@@ -92,6 +92,15 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + Any {
         self.open(terms).await
     }
 
+    /// Returns the id that [`Store::open_for`] gives the session for a detached `claim`, without
+    /// I/O. Derive it with [`session_bits`](crate::random::session_bits).
+    ///
+    /// A gateway uses it to return the same token to a repeated request. With `None`, that request
+    /// fails until the first one's claim has expired.
+    fn session_for(&self, _terms: &Terms, _claim: &Claim) -> Option<SessionId> {
+        None
+    }
+
     /// Extends the session and the claims in `roll`, and returns those that were lost.
     ///
     /// `roll` lists all of the caller's holding and waiting claims, or as many as

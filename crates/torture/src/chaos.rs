@@ -316,6 +316,10 @@ impl Store for Chaos {
             .await
     }
 
+    fn session_for(&self, terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        self.store.session_for(terms, claim)
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         let (session, roll) = (session.clone(), roll.to_vec());
         self.intercept(Call::Renew, |store| async move { store.renew(&session, &roll).await }).await

@@ -121,6 +121,10 @@ impl Store for BackgroundStore {
         self.on_runtime(self.store.open_for(terms, claim)).await
     }
 
+    fn session_for(&self, terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        self.store.session_for(terms, claim)
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         self.on_runtime(self.store.renew(session, roll)).await
     }

@@ -123,6 +123,14 @@ impl Memory {
             panic!("the in-memory store panicked before: {poisoned}")
         })
     }
+
+    fn open_as(&self, session: SessionId, terms: &Terms) -> Result<SessionId> {
+        self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
+        let open = |table: &mut Table| table.open(clock::now(), session.clone(), terms.clone());
+        self.step("open a session", None, open)?;
+        self.shared.mailbox.expect_session(&session);
+        Ok(session)
+    }
 }
 
 #[async_trait]
@@ -140,12 +148,15 @@ impl Store for Memory {
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
-        self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
-        let session = SessionId::new(&random::token()?);
-        let open = |table: &mut Table| table.open(clock::now(), session.clone(), terms.clone());
-        self.step("open a session", None, open)?;
-        self.shared.mailbox.expect_session(&session);
-        Ok(session)
+        self.open_as(SessionId::new(&random::token()?), terms)
+    }
+
+    async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
+        self.open_as(SessionId::new(&random::session_bits(&claim.id).to_hex()), terms)
+    }
+
+    fn session_for(&self, _terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        Some(SessionId::new(&random::session_bits(&claim.id).to_hex()))
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {

@@ -110,6 +110,10 @@ impl Store for Prefixed {
         self.rewrite_error(self.store.open_for(terms, &self.claim(claim)?).await)
     }
 
+    fn session_for(&self, terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        self.store.session_for(terms, &self.claim(claim).ok()?)
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         self.rewrite_error(self.store.renew(session, &self.claims(roll)?).await)
     }

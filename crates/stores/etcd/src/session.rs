@@ -55,10 +55,10 @@ impl EtcdCluster {
     }
 
     /// Creates only the lease. The first claim creates the session key.
-    pub(super) async fn open_without_key(&self, terms: &Terms) -> Result<LeaseId> {
+    pub(super) async fn open_without_key(&self, id: LeaseId, terms: &Terms) -> Result<LeaseId> {
         self.wire.cap_timeout_for_ttl(terms.ttl);
         let checking = self.checked.get_or_try_init(|| self.check_version());
-        let request = GrantRequest { ttl: seconds(terms.ttl), id: random::positive()? };
+        let request = GrantRequest { ttl: seconds(terms.ttl), id: id.0 };
         let ((), Reply { body: lease, copies }) =
             try_join(checking, self.make_lease(OPEN, request)).await?;
         // If the lease request was sent twice, create the session key now. Otherwise late copies of

@@ -10,6 +10,7 @@ use leasehold_core::{
     Reading, Record, Renewed, SessionId, Terms, Together, Waiting,
 };
 use leasehold_store::error::{Error, Result};
+use leasehold_store::random;
 use leasehold_store::store::{Guarantees, Store};
 
 use super::layout::LeaseId;
@@ -48,6 +49,11 @@ fn fences_of<'a>(parties: impl IntoIterator<Item = &'a mut Party>) -> Vec<&'a mu
 }
 
 /// `take` keeps its default implementation, because etcd transactions cannot do arithmetic.
+fn lease_for(claim: &Claim) -> LeaseId {
+    let bits = u128::from_le_bytes(*random::session_bits(&claim.id).as_bytes());
+    LeaseId(i64::try_from(bits >> 65).unwrap_or_default().max(1))
+}
+
 #[async_trait]
 impl Store for Etcd {
     fn guarantees(&self) -> Guarantees {
@@ -61,9 +67,14 @@ impl Store for Etcd {
 
     /// Transactions cannot create or revoke leases, so only the session key is created with the
     /// claim.
-    async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
+    async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
-        Ok(self.with_offsets(self.cluster.open_without_key(terms)).await?.session())
+        let opening = self.cluster.open_without_key(lease_for(claim), terms);
+        Ok(self.with_offsets(opening).await?.session())
+    }
+
+    fn session_for(&self, _terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        Some(lease_for(claim).session())
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {

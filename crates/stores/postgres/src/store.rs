@@ -236,9 +236,13 @@ impl Store for Postgres {
         }
         self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
         self.wire.reach().await.map_err(self.failed("open a session"))?;
-        let session = SessionUuid(random::claim_id()?).session();
+        let session = SessionUuid(random::session_bits(&claim.id)).session();
         self.sole.lock().name(session.clone(), claim.id, terms.clone());
         Ok(session)
+    }
+
+    fn session_for(&self, _terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        Some(SessionUuid(random::session_bits(&claim.id)).session())
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {

@@ -31,10 +31,10 @@ const MAX_RESERVED_FENCES: NonZeroU32 = NonZeroU32::new(100_000).unwrap();
 
 impl Redis {
     /// Opens a session, and subscribes to its channel right away if `listens` is set.
-    async fn begin(&self, terms: &Terms, listens: bool) -> Result<SessionId> {
+    async fn begin(&self, channel: String, terms: &Terms, listens: bool) -> Result<SessionId> {
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
         self.servers.config().admit(terms.ttl).map_err(|error| error.at(self))?;
-        let terms = SessionTerms::new(random::token()?, terms);
+        let terms = SessionTerms::new(channel, terms);
         let opening = self.inbox.begin(&terms);
         let begun = self.servers.start_session(&terms, listens).await;
         begun.map_err(|failure| failure.during("open a session", self, None))?;
@@ -100,12 +100,16 @@ impl Store for Redis {
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
-        self.begin(terms, true).await
+        self.begin(random::token()?, terms, true).await
     }
 
     /// Subscribes to the session's channel only if the claim has to wait.
-    async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
-        self.begin(terms, false).await
+    async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
+        self.begin(random::session_bits(&claim.id).to_hex(), terms, false).await
+    }
+
+    fn session_for(&self, terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        Some(SessionTerms::new(random::session_bits(&claim.id).to_hex(), terms).id())
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {

@@ -51,6 +51,25 @@ const fn max_recheck_interval(is_first: bool, is_listening: bool) -> Duration {
 }
 
 impl Sqlite {
+    async fn open_as(&self, session: SessionId, terms: &Terms) -> Result<SessionId> {
+        let attempt = "open a session";
+        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
+        let (id, terms) = (session.clone(), terms.clone());
+        let work = move |wire: &mut Wire, now| match wire.ensure_peer() {
+            Ok(peer) => {
+                wire.open_session(now, &id, &terms, &peer)?;
+                Ok(Ok(wire.state.lifeline()))
+            }
+            // Nothing was written, so the transaction's other commands can continue.
+            Err(failure) => Ok(Err(failure)),
+        };
+        let opened = self.run(CommandOptions::LONG, attempt, None, work).await?;
+        let lifeline = opened.map_err(|failure| failure.during(attempt, self, None))?;
+        self.file.lifelines.lock().insert(session.clone(), lifeline);
+        self.file.mailbox.expect_session(&session);
+        Ok(session)
+    }
+
     pub(super) async fn run<T: Send + 'static>(
         &self,
         options: CommandOptions,
@@ -141,35 +160,23 @@ impl Store for Sqlite {
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
-        let attempt = "open a session";
-        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
-        let session = SessionId::new(&random::token()?);
-        let (id, terms) = (session.clone(), terms.clone());
-        let work = move |wire: &mut Wire, now| match wire.ensure_peer() {
-            Ok(peer) => {
-                wire.open_session(now, &id, &terms, &peer)?;
-                Ok(Ok(wire.state.lifeline()))
-            }
-            // Nothing was written, so the transaction's other commands can continue.
-            Err(failure) => Ok(Err(failure)),
-        };
-        let opened = self.run(CommandOptions::LONG, attempt, None, work).await?;
-        let lifeline = opened.map_err(|failure| failure.during(attempt, self, None))?;
-        self.file.lifelines.lock().insert(session.clone(), lifeline);
-        self.file.mailbox.expect_session(&session);
-        Ok(session)
+        self.open_as(SessionId::new(&random::token()?), terms).await
     }
 
     async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
-        let now = clock::now();
+        let (session, now) =
+            (SessionId::new(&random::session_bits(&claim.id).to_hex()), clock::now());
         if !terms.detached || *self.file.next_sweep_at.lock() <= now {
             *self.file.next_sweep_at.lock() = now + SWEEP_INTERVAL;
-            return self.open(terms).await;
+            return self.open_as(session, terms).await;
         }
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
-        let session = SessionId::new(&random::token()?);
         self.file.sole.lock().name(session.clone(), claim.id, terms.clone());
         Ok(session)
+    }
+
+    fn session_for(&self, _terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        Some(SessionId::new(&random::session_bits(&claim.id).to_hex()))
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {

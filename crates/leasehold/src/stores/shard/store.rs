@@ -80,6 +80,11 @@ impl Store for Shards {
         only.agreed().await?.open_for(terms, claim).await
     }
 
+    fn session_for(&self, terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        let [only] = &*self.members else { return None };
+        only.store.session_for(terms, claim)
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         if let [only] = &*self.members {
             return only.store.renew(session, roll).await;
