@@ -1,6 +1,8 @@
 //! Renewing, checking and releasing detached locks, which outlive the process that acquired them.
 
 mod claim;
+mod copies;
+mod custody;
 mod wait;
 
 use std::sync::Arc;

@@ -13,6 +13,18 @@ const PLACE_PREFIX: &str = "place.";
 /// Follows [`PLACE_PREFIX`] if the session may have a shortened lease.
 const SHORT_LEASE_PREFIX: &str = "brief.";
 
+/// Which other processes may have a claim's token, before its creator has passed it on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Custody {
+    Private,
+    /// Another copy of the request may adopt the claim at any time.
+    Adoptable {
+        created: Moment,
+    },
+    /// Another copy of the request created the claim.
+    Adopted,
+}
+
 /// A detached lock, or a queue position returned by [`Client::claim`](crate::Client::claim).
 ///
 /// It is not renewed automatically, and expires after its TTL. Any process with its token can
@@ -27,6 +39,8 @@ pub struct Grant {
     pub(crate) has_short_lease: bool,
     /// When the wait began, as far as this process knows. Not part of the token.
     pub(crate) waits_since: Option<Moment>,
+    /// Not part of the token.
+    pub(crate) custody: Custody,
     /// The timing at grant time, which may differ from the current client's.
     ttl: Duration,
     drift: Duration,
@@ -42,6 +56,7 @@ impl Grant {
             is_place: false,
             has_short_lease: false,
             waits_since: None,
+            custody: Custody::Private,
             ttl,
             drift,
         }
@@ -88,6 +103,13 @@ impl Grant {
     #[must_use]
     pub const fn is_place(&self) -> bool {
         self.is_place
+    }
+
+    /// Returns whether an earlier copy of [the request](crate::Lock::for_request) made the claim.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn is_adopted(&self) -> bool {
+        matches!(self.custody, Custody::Adopted)
     }
 
     /// Returns how long the lock lasts after each renewal.
@@ -160,6 +182,7 @@ fn read(key: Key, token: &str) -> Option<Grant> {
         is_place,
         has_short_lease,
         waits_since: None,
+        custody: Custody::Private,
         ttl,
         drift,
     })

@@ -87,6 +87,7 @@ pub mod internal {
 
     pub use crate::job::JobDetails;
     pub use crate::job::TurnInfo;
+    pub use crate::lock::request::RequestId;
     pub use crate::operator::conditional::{job_details, lift_freeze, resume_if, retry_run};
     pub use crate::operator::incidents::{RECORDING_STARTED, UNRECORDED};
     pub use crate::recorder::redact::redacted;

@@ -3,6 +3,7 @@
 pub(crate) mod finished;
 pub(crate) mod newest;
 pub(crate) mod outer_holds;
+pub(crate) mod request;
 pub(crate) mod watch;
 
 use std::fmt;
@@ -20,6 +21,7 @@ use leasehold_store::random;
 use self::finished::Finished;
 use self::newest::{Contender, unless_superseded};
 use self::outer_holds::Polled;
+use self::request::RequestId;
 use crate::clock;
 use crate::guard::{Guard, Released};
 use crate::recorder::Recorder;
@@ -62,6 +64,7 @@ pub struct Lock {
     pub(crate) fails_on_outdated_place: bool,
     purpose: Purpose,
     contest: Option<Contest>,
+    pub(crate) request: Option<Box<RequestId>>,
 }
 
 /// The recipe that uses this lock.
@@ -108,6 +111,7 @@ impl Lock {
             fails_on_outdated_place: false,
             purpose,
             contest,
+            request: None,
         }
     }
 

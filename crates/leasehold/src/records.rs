@@ -33,6 +33,8 @@ pub(crate) const HISTORY_OF: &str = "leasehold:history:";
 pub(crate) const NEWEST_OF: &str = "leasehold:newest:";
 pub(crate) const PAUSE_OF: &str = "leasehold:pause:";
 pub(crate) const EXPERIENCE_OF: &str = "leasehold:experience:";
+/// Followed by a hash. The copies of a request agree on a value in each of these records.
+pub(crate) const REQUEST_OF: &str = "leasehold:request:";
 /// Followed by a claim ID. Nothing reads these records, which release 0.2.1 stored.
 pub(crate) const WAITER_OF: &str = "leasehold:waiter:";
 
@@ -93,7 +95,7 @@ pub(crate) fn ensure_records(
 }
 
 pub(crate) fn is_internal(name: &str) -> bool {
-    let is_of_a_lock = [EXPERIENCE_OF, HISTORY_OF, NEWEST_OF, PAUSE_OF, WAITER_OF]
+    let is_of_a_lock = [EXPERIENCE_OF, HISTORY_OF, NEWEST_OF, PAUSE_OF, REQUEST_OF, WAITER_OF]
         .iter()
         .any(|it| name.starts_with(it));
     let is_page_of = |list: &str| name.strip_prefix(list).is_some_and(|rest| rest.starts_with(':'));

@@ -50,6 +50,8 @@ listed! {
         Fifo,
         /// A try gets a key, or a member of a pool, that is free at a healthy server.
         FreeKeyIsGranted,
+        /// A request that is repeated with its id gets the hold or place of its first copy.
+        RepeatGetsTheSameClaim,
         /// The guards of several keys come in the order of their locks.
         GuardsAreInOrder,
         /// Only a wait in a cycle fails as a deadlock.

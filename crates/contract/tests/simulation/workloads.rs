@@ -6,6 +6,7 @@ mod detached;
 mod elections;
 mod fifo;
 mod freezes;
+mod gateway;
 mod idempotency;
 mod jobs;
 mod limiters;
@@ -15,6 +16,7 @@ pub(super) mod moving;
 mod newest;
 mod partitions;
 mod pools;
+mod repeats;
 mod slots;
 mod transactions;
 

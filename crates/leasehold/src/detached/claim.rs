@@ -13,20 +13,23 @@ use leasehold_core::acquire::{Course, End, Event, Question, Round, Rounds, Setba
 use leasehold_core::backoff::Backoff;
 use leasehold_core::line::Share;
 use leasehold_core::waiter::{HEARTBEAT, LEASE};
-use leasehold_core::{Ahead, Claim, Enter, Moment, Place, Renewed, Terms, Waiting};
+use leasehold_core::{
+    Ahead, Claim, Enter, Moment, Party, Place, Renewed, SessionId, Terms, Waiting,
+};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::property::Property;
 use leasehold_store::random;
 use leasehold_store::store::LeaseScope;
 
+use super::custody::{abandon_later, earlier_copy};
 use super::{RetriedResponse, attempt_timeout};
 use crate::client::Client;
 use crate::clock;
-use crate::grant::Grant;
+use crate::grant::{Custody, Grant};
 use crate::lock::newest::Contender;
 use crate::lock::{Lock, watch};
 use crate::metrics::{WaitMetrics, WaitOutcome};
-use crate::session::{Claimant, Handle, close_later, drive_claims, frozen, wake_event};
+use crate::session::{Claimant, Handle, drive_claims, frozen, wake_event};
 
 pub(super) const ATTEMPT: &str = "claim";
 
@@ -45,38 +48,15 @@ pub enum Claimed {
     Refused(Ahead),
 }
 
+#[expect(clippy::large_enum_variant, reason = "the large variant is the usual one")]
+pub(super) enum Attempted {
+    Claimed(Claimed),
+    /// An earlier copy of the request has this claim, so the new claim was abandoned.
+    Repeated(Box<Party>),
+}
+
 impl Client {
-    /// Acquires `lock` as a detached lock if it is free. Returns [`Claimed::Held`] or
-    /// [`Claimed::Refused`].
-    ///
-    /// If you get a grant, call [`Client::end`] in this process once the claim is over.
-    ///
-    /// # Cancel safety
-    ///
-    /// If the future is dropped, the claim is abandoned in the background.
-    ///
-    /// # Errors
-    ///
-    /// Fails if a store request fails, and abandons the claim in the background.
-    pub async fn try_claim(&self, lock: &Lock) -> Result<Claimed> {
-        let lock = Box::pin(lock.with_current_share(Enter::Try)).await?;
-        self.begin(&lock, Enter::Try, std::future::ready(())).await
-    }
-
-    /// Starts a new claim or resumes `place`. The share of `lock` must be known.
-    pub(super) async fn claim_share(
-        &self,
-        lock: &Lock,
-        place: Option<Grant>,
-        timeout: impl Future<Output = ()>,
-    ) -> Result<Claimed> {
-        match place {
-            None => self.begin(lock, Enter::Wait, timeout).await,
-            Some(grant) => self.resume_claim(lock, grant, timeout).await,
-        }
-    }
-
-    async fn resume_claim(
+    pub(super) async fn resume_claim(
         &self,
         lock: &Lock,
         mut grant: Grant,
@@ -165,23 +145,26 @@ impl Client {
 
     /// Opens a session and makes a claim in it. Some stores only create the session with the
     /// claim's first request, so start over if that request is lost.
-    async fn begin(
+    pub(super) async fn begin(
         &self,
         lock: &Lock,
         enter: Enter,
-        timeout: impl Future<Output = ()>,
-    ) -> Result<Claimed> {
+        timeout: &mut (impl Future<Output = ()> + Unpin),
+    ) -> Result<Attempted> {
         let (mut retry, mut rounds) = (SessionRetry::new(), Rounds::new(enter, false));
-        let (mut timeout, mut repeats) = (pin!(maybe_done(timeout)), 0);
+        let mut repeats = 0;
         loop {
             let mut claim = match Box::pin(self.open_claim(lock)).await {
                 Ok(claim) => claim,
                 Err(error) => {
-                    retry.wait_after(error.about(lock.key()), &mut timeout).await?;
+                    retry.wait_after(error.about(lock.key()), timeout).await?;
                     continue;
                 }
             };
-            let claimed = claim.settle(enter, Course::detached(enter), &mut timeout).await;
+            let claimed = claim.settle(enter, Course::detached(enter), timeout).await;
+            if let Some(copy) = claim.earlier_copy.take() {
+                return Ok(Attempted::Repeated(copy));
+            }
             let claimed = match claimed {
                 Err(error) if error.kind() == ErrorKind::Disagrees => {
                     drop(claim);
@@ -190,7 +173,7 @@ impl Client {
                     let Some(freeze) = cause.await? else { continue };
                     tokio::select! {
                         biased;
-                        () = &mut timeout => return Ok(Claimed::Refused(freeze)),
+                        () = &mut *timeout => return Ok(Attempted::Claimed(Claimed::Refused(freeze))),
                         () = Box::pin(frozen::ended(handle, lock.key())) => continue,
                     }
                 }
@@ -199,24 +182,45 @@ impl Client {
             claim.is_known = matches!(claimed, Ok(Claimed::Held(..) | Claimed::Waiting(..)));
             let is_lost = claimed.as_ref().is_err_and(|error| error.kind() == ErrorKind::Lost);
             if !is_lost || claim.has_response {
-                return unless_superseded(lock, &claim.grant, claimed).await;
+                return unless_superseded(lock, &claim.grant, claimed)
+                    .await
+                    .map(Attempted::Claimed);
             }
             drop(claim);
             if rounds.after_failure(Setback::Lapsed) != Round::Quietly {
                 let detail = "the store did not receive the request. Try again";
                 let error = lock.error(ErrorKind::Unavailable, ATTEMPT, detail);
-                retry.wait_after(error, &mut timeout).await?;
+                retry.wait_after(error, timeout).await?;
             }
         }
     }
 
     async fn open_claim<'a>(&'a self, lock: &'a Lock) -> Result<DetachedClaim<'a>> {
-        let terms = Terms { detached: true, ..self.settings().terms.clone() };
-        let handle = self.handle_of(lock.key());
-        let (claim, sent) = (handle.claim(&lock.wanted())?, clock::now());
+        let (terms, handle) = (self.detached_terms(), self.handle_of(lock.key()));
+        let (mut claim, sent) = (handle.claim(&lock.wanted())?, clock::now());
+        let mut custody = Custody::Private;
+        if let Some(tag) = lock.tag() {
+            claim.id = tag.apply(&claim.id);
+            if self.adoptable_session(&claim).is_some() {
+                custody = Custody::Adoptable { created: sent };
+            }
+        }
         let opening = handle.store().open_for(&terms, &claim);
         let session = handle.shared.with_ttl_timeout(ATTEMPT, opening).await?;
-        Ok(DetachedClaim::new(self, lock, Grant::new(session, claim, self.timing()), sent))
+        let mut grant = Grant::new(session, claim, self.timing());
+        grant.custody = custody;
+        Ok(DetachedClaim::new(self, lock, grant, sent))
+    }
+
+    /// Returns the session of `claim`, if the store lets a copy of its request adopt it.
+    pub(super) fn adoptable_session(&self, claim: &Claim) -> Option<SessionId> {
+        let store = self.handle_of(&claim.key).store();
+        let session = store.session_for(&self.detached_terms(), claim);
+        session.filter(|_| store.guarantees().has(Property::Records))
+    }
+
+    fn detached_terms(&self) -> Terms {
+        Terms { detached: true, ..self.settings().terms.clone() }
     }
 }
 
@@ -268,6 +272,7 @@ impl SessionRetry {
 }
 
 /// A claim with its own session. Dropping it releases both, unless the token was handed out.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct DetachedClaim<'a> {
     client: &'a Client,
     lock: &'a Lock,
@@ -280,6 +285,11 @@ struct DetachedClaim<'a> {
     /// Whether the store may have the claim.
     has_entered: bool,
     has_response: bool,
+    /// How many `enter` requests were sent.
+    requests: u32,
+    /// Whether the key's queue was searched for an earlier copy of the request.
+    has_searched: bool,
+    earlier_copy: Option<Box<Party>>,
     /// The deadlock notices, once the claim has waited.
     notices: Option<Vec<Claim>>,
 }
@@ -293,6 +303,7 @@ impl Claimant for DetachedClaim<'_> {
 
     async fn submit(&mut self, question: Question) -> Result<Event> {
         self.has_entered = true;
+        self.requests = self.requests.saturating_add(1);
         let store = self.client.store_of(&self.grant);
         let lease = store.guarantees().lease;
         if lease == LeaseScope::Session && question.is_kept {
@@ -307,6 +318,9 @@ impl Claimant for DetachedClaim<'_> {
         }
         self.has_entered = !matches!(place, Place::Refused(_));
         self.has_response = true;
+        if self.lock.request.is_some() && !self.is_known {
+            Box::pin(self.stop_if_repeated(question.enter, &place)).await?;
+        }
         if let Place::Waiting(waiting) = &mut place {
             if self.uses_short_lease() {
                 if lease == LeaseScope::Session {
@@ -345,8 +359,28 @@ impl Claimant for DetachedClaim<'_> {
 
 impl<'a> DetachedClaim<'a> {
     const fn new(client: &'a Client, lock: &'a Lock, grant: Grant, extended: Moment) -> Self {
-        let (is_known, has_entered, has_response) = (false, false, false);
-        Self { client, lock, grant, extended, is_known, has_entered, has_response, notices: None }
+        Self {
+            client,
+            lock,
+            grant,
+            extended,
+            is_known: false,
+            has_entered: false,
+            has_response: false,
+            requests: 0,
+            has_searched: false,
+            earlier_copy: None,
+            notices: None,
+        }
+    }
+
+    /// Fails permanently, and sets `earlier_copy`, if another copy of the request is ahead.
+    async fn stop_if_repeated(&mut self, enter: Enter, place: &Place) -> Result<()> {
+        let own = &self.grant.claim;
+        let copy = earlier_copy(self.lock, own, (enter, place), !self.has_searched).await?;
+        (self.has_searched, self.earlier_copy) = (true, copy.map(Box::new));
+        let repeated = || self.lock.error(ErrorKind::Invalid, ATTEMPT, "the request was repeated");
+        if self.earlier_copy.is_some() { Err(repeated()) } else { Ok(()) }
     }
 
     /// Whether the claim waits with a shortened lease.
@@ -403,6 +437,7 @@ impl<'a> DetachedClaim<'a> {
             Ok(Claimed::Refused(ahead)) if ahead.record.is_some() => WaitOutcome::Continued,
             Ok(Claimed::Refused(_)) => WaitOutcome::Refused,
             Ok(Claimed::Waiting(..)) => WaitOutcome::Continued,
+            Err(_) if self.earlier_copy.is_some() => WaitOutcome::Continued,
             Err(_) => WaitOutcome::Failed,
         });
         claimed
@@ -494,8 +529,12 @@ impl Drop for DetachedClaim<'_> {
         {
             // Do not capture the client, or dropping it would no longer shut it down.
             let shared = Arc::clone(&self.client.handle_of(self.grant.key()).shared);
-            let claim = self.has_entered.then(|| self.grant.claim.clone());
-            runtime.spawn(close_later(shared, self.grant.session.clone(), claim));
+            let mut grant = self.grant.clone();
+            // A claim that was never sent, or only once and rejected, cannot have been adopted.
+            if !self.has_entered && self.requests <= 1 {
+                grant.custody = Custody::Private;
+            }
+            runtime.spawn(abandon_later(shared, grant, self.has_entered));
         }
     }
 }

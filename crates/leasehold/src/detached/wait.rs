@@ -11,12 +11,12 @@ use leasehold_store::error::{ErrorKind, Result};
 
 use super::attempt_timeout;
 use super::claim::{ATTEMPT, Claimed};
+use super::custody::abandon_later;
 use crate::client::Client;
 use crate::clock;
 use crate::grant::Grant;
 use crate::lock::Lock;
 use crate::recorder::stored::HoldState;
-use crate::session::close_later;
 use crate::slot_count::SlotShare;
 
 impl Client {
@@ -149,7 +149,7 @@ impl Drop for UndeliveredClaim<'_> {
                 recorder.ended(grant.key(), grant.claim_id(), HoldState::Released);
             }
             let shared = Arc::clone(&self.lock.handle().shared);
-            runtime.spawn(close_later(shared, grant.session, Some(grant.claim)));
+            runtime.spawn(abandon_later(shared, grant, true));
         }
     }
 }

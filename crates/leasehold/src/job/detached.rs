@@ -74,6 +74,15 @@ impl Job {
         Ok(Ok(self.turn_info(&state)))
     }
 
+    /// Describes the run that [another copy of the request](crate::Client::earlier_hold) started
+    /// under `grant`.
+    #[doc(hidden)]
+    pub async fn resume_detached(&self, grant: &Grant) -> Result<TurnInfo> {
+        let detail = "the run has already ended";
+        let ended = || self.lock.error(ErrorKind::Lost, "start the job", detail);
+        Ok(self.turn_info(&running(&self.lock, grant.fence()).await?.ok_or_else(ended)?))
+    }
+
     /// Records the result of a run started by [`Job::begin_detached`]. Release the hold afterwards.
     ///
     /// `lock` is the lock on the job's key. `ok` is whether the run succeeded, or `None` to abandon
@@ -151,4 +160,14 @@ impl Job {
         }
         Ok(written.then(|| ended.run().state))
     }
+}
+
+/// Whether the job's record has an unfinished run under the hold with this fencing token.
+pub(crate) async fn is_running(lock: &Lock, fence: Option<Fence>) -> Result<bool> {
+    Ok(running(lock, fence).await?.is_some())
+}
+
+async fn running(lock: &Lock, fence: Option<Fence>) -> Result<Option<JobState>> {
+    let (state, _) = records::read::<JobState>(lock.handle(), lock.key(), state::KIND).await?;
+    Ok(state.filter(|it| fence.is_some() && it.run().fence == fence && it.run().ended.is_none()))
 }

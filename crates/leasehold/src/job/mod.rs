@@ -41,6 +41,7 @@ use crate::guard::Guard;
 use crate::lock::{Attempt, Lock, outer_holds};
 use crate::records;
 
+pub(crate) use self::detached::is_running;
 pub use self::details::JobDetails;
 pub(crate) use self::details::details;
 pub(crate) use self::failure::display_reason as display_failure_reason;

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::Lock;
+use super::request::{Tag, propose};
 use crate::guard::Guard;
 use crate::records::{self, NEWEST_OF};
 use crate::session::{self, Handle};
@@ -23,6 +24,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a record without a sequence number is kept. If it expires, waiters announce themselves
 /// again.
 const UNNUMBERED_RETENTION: Duration = Duration::from_hours(24 * 7);
+
+/// How long after its first copy a repeated request is recognized.
+const ARRIVAL_RETENTION: Duration = Duration::from_hours(24);
 
 const RENUMBERING_ADVICE: &str = ". If the numbering has restarted, for example after renaming a \
                           workflow, run `leasehold forget KEY`";
@@ -70,6 +74,13 @@ pub(crate) async fn greatest(handle: &Handle, key: &Key) -> Result<Option<u64>> 
     }
 }
 
+enum Arrival {
+    Unknown,
+    First,
+    /// The request that was announced when the first copy arrived.
+    Repeated(Option<u64>),
+}
+
 /// One request competing for a newest-wins lock.
 pub(crate) struct Contender<'a> {
     lock: &'a Lock,
@@ -78,10 +89,11 @@ pub(crate) struct Contender<'a> {
 }
 
 impl<'a> Contender<'a> {
-    /// Returns `None` for an ordinary lock. Claim IDs are secret, so the record stores a hash.
+    /// Returns `None` for an ordinary lock. The record stores a hash of the claim's secret tag, so
+    /// the copies of a request count as one contender.
     pub(crate) fn of(lock: &'a Lock, claim: &ClaimId) -> Option<Self> {
         let (sequence, record) = (lock.contest?.sequence, name(lock.key())?);
-        let hash = Sha256::digest(claim.as_bytes());
+        let hash = Sha256::digest(Tag::of(claim).0);
         let id = hash.iter().take(6).fold(0, |id, byte| id << 8 | u64::from(*byte));
         let owner = lock.handle().settings().terms.owner.as_str().to_owned();
         let note = lock.note.as_str().chars().take(200).collect();
@@ -132,10 +144,12 @@ impl<'a> Contender<'a> {
 
     async fn check_and_update(&self, is_new: bool, starts: bool) -> Result<()> {
         let (handle, own) = (self.lock.handle(), self.own.candidate());
+        let mut arrival = Arrival::Unknown;
         loop {
             let (stored, reading) = records::read::<Stored>(handle, &self.record, KIND).await?;
             let mut stored = stored.unwrap_or_default();
             let contest = stored.contest();
+            let is_new = is_new && Box::pin(self.is_latest_arrival(&mut arrival, contest)).await?;
             match self.verdict(&stored, is_new)? {
                 Verdict::Stays if !starts => return Ok(()),
                 // Starting only supersedes lower numbers, so it needs no announcement.
@@ -162,6 +176,18 @@ impl<'a> Contender<'a> {
         }
     }
 
+    /// Whether no other request has announced itself since this request's first copy arrived. A
+    /// retry must not supersede such a request.
+    async fn is_latest_arrival(&self, arrival: &mut Arrival, contest: Contest) -> Result<bool> {
+        let announced = contest.announced.map(|it| it.id);
+        if let (Arrival::Unknown, Some(tag)) = (&arrival, self.lock.tag()) {
+            let (shared, topic) = (&self.lock.handle().shared, [&b"arrival"[..], &tag.0]);
+            let earlier = propose(shared, &topic, announced, ARRIVAL_RETENTION).await?;
+            *arrival = earlier.map_or(Arrival::First, Arrival::Repeated);
+        }
+        Ok(!matches!(arrival, Arrival::Repeated(seen) if *seen != announced))
+    }
+
     fn verdict(&self, stored: &Stored, is_new: bool) -> Result<Verdict> {
         let verdict = stored.contest().judge(self.own.candidate(), is_new);
         match (verdict, &stored.announced, &stored.started) {
@@ -173,7 +199,6 @@ impl<'a> Contender<'a> {
         }
     }
 
-    /// Gateway clients look for `from OWNER` in this message to recognize their own requests.
     fn ended_by(&self, Named { sequence, owner, note, .. }: &Named, advice: &str) -> Error {
         let number =
             sequence.map(|number| format!(" with sequence number {number}")).unwrap_or_default();

@@ -272,6 +272,15 @@ impl Shared {
         self.with_timeout(self.settings.timing.ttl(), attempt, request)
     }
 
+    pub(crate) const fn store(&self) -> &Arc<dyn Store> {
+        &self.store
+    }
+
+    /// Cancelled once the client has shut down.
+    pub(crate) const fn ended(&self) -> &CancellationToken {
+        &self.ended
+    }
+
     /// Like [`Shared::with_ttl_timeout`], but times out early enough to retry.
     pub(crate) fn with_short_timeout<T>(
         &self,

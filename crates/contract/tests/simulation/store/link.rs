@@ -126,7 +126,14 @@ impl Store for Link {
 
     async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
         let terms = terms.clone();
-        self.of_claim("open_for", claim, move |server, _| server.open(&terms)).await
+        self.of_claim("open_for", claim, move |server, claim| {
+            server.open_as(&claim.id.to_hex(), &terms)
+        })
+        .await
+    }
+
+    fn session_for(&self, _terms: &Terms, claim: &Claim) -> Option<SessionId> {
+        (!self.guarantees.connects_sessions).then(|| SessionId::new(&claim.id.to_hex()))
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {

@@ -133,11 +133,14 @@ impl Server {
 
     pub(super) fn open(&mut self, terms: &Terms) -> SessionId {
         self.counter += 1;
-        let name = format!("{:032x}", self.counter);
+        self.open_as(&format!("{:032x}", self.counter), terms)
+    }
+
+    pub(super) fn open_as(&mut self, name: &str, terms: &Terms) -> SessionId {
         let expires = if self.leases_claims() { Duration::MAX } else { self.now + terms.ttl };
         let session = Session { terms: terms.clone(), expires, disturbed: Arc::default() };
-        self.sessions.insert(name.clone(), session);
-        SessionId::new(&name)
+        self.sessions.insert(name.to_owned(), session);
+        SessionId::new(name)
     }
 
     pub(super) fn renew(&mut self, id: &SessionId, roll: &[Claim]) -> Renewed {

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use leasehold::{ErrorKind, Fence, Key, Lock, Result, clock};
 use leasehold_core::line::Share;
 
-use super::detached;
+use super::{gateway, repeats};
 use crate::simulation::dice::Dice;
 use crate::simulation::journal::Stamp;
 use crate::simulation::judge::Rule;
@@ -77,12 +77,14 @@ impl Newest {
 
     async fn deploy(&self, task: &Task, at: usize, lock: &Lock, asked: Stamp) -> Result<()> {
         if task.dice.one_in(4) {
-            let Some((grant, until)) = detached::claim(task, lock).await? else { return Ok(()) };
+            let Some((grant, until)) = repeats::claim(task, lock, false).await? else {
+                return Ok(());
+            };
             if clock::now() < until {
                 self.begins(task, at, lock.key(), grant.fence().expect("a fence"));
             }
-            detached::work(task, (&grant, until), Share::MUTEX, asked).await?;
-            return detached::release(task, &grant).await;
+            gateway::work(task, (&grant, until), Share::MUTEX, asked).await?;
+            return gateway::release(task, &grant).await;
         }
         let Some(guard) = task.acquire(lock).await? else { return Ok(()) };
         if guard.check().is_ok() {

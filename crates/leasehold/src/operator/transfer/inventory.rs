@@ -16,7 +16,7 @@ use crate::clock;
 use crate::recorder::stored;
 use crate::records::{
     self, DEPARTURE, EXPERIENCE_OF, HISTORY_OF, MAX_CONCURRENT_READS, NEWEST_OF, PAUSE_OF,
-    WAITER_OF,
+    REQUEST_OF, WAITER_OF,
 };
 use crate::session::Handle;
 use crate::stores::Shards;
@@ -85,6 +85,7 @@ impl Entry {
             Some(name) if name.starts_with(WAITER_OF) || [DEPARTURE, CLOSED].contains(&name) => {
                 Role::Local
             }
+            Some(name) if name.starts_with(REQUEST_OF) => Role::Local,
             Some(_) if text == Shards::LIST => Role::Local,
             Some(_) if is_summary => Role::Summary,
             _ => Role::Report,

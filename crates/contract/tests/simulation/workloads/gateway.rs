@@ -1,0 +1,98 @@
+//! The steps with which a gateway's caller takes, uses and releases a detached hold: `docs/http.md`.
+
+use leasehold::{Claimed, ErrorKind, Grant, Lock, Moment, Result, clock};
+use leasehold_core::line::Share;
+
+use crate::simulation::journal::Stamp;
+use crate::simulation::plan::Feature;
+use crate::simulation::task::{Task, pass};
+
+/// The grant as another process gets it.
+fn by_token(grant: &Grant) -> Result<Grant> {
+    Grant::from_token(grant.key().clone(), &grant.token())
+}
+
+/// Claims like a caller of the gateway, which asks again with the token of its place.
+pub(super) async fn claim(task: &Task, lock: &Lock) -> Result<Option<(Grant, Moment)>> {
+    if task.only_tries() {
+        let Claimed::Held(grant, until) = task.client.try_claim(lock).await? else {
+            return Ok(None);
+        };
+        task.reach(&["Client::try_claim"]);
+        return Ok(Some((grant, until)));
+    }
+    wait(task, lock, None).await
+}
+
+pub(super) async fn wait(
+    task: &Task,
+    lock: &Lock,
+    mut place: Option<Grant>,
+) -> Result<Option<(Grant, Moment)>> {
+    let (client, plan, gives_up) = (&task.client, &task.run.plan, clock::now() + task.patience());
+    let outcome = loop {
+        let poll = pass(task.dice.up_to(plan.ttl));
+        match task.may_cancel(client.claim(lock, place.clone(), poll)).await {
+            Ok(Some(Claimed::Held(grant, until))) => {
+                task.reach(&["Client::claim"]);
+                return Ok(Some((grant, until)));
+            }
+            Ok(Some(Claimed::Waiting(grant, until, _))) => {
+                place = Some(by_token(&grant)?);
+                if clock::now() > gives_up {
+                    break Ok(None);
+                }
+                pass(task.dice.up_to(until.since(clock::now()) / 2)).await;
+            }
+            // A freeze ends the places ahead of it.
+            Err(it) if it.kind() == ErrorKind::Lost && plan.has(Feature::Freezes) => {
+                break Ok(None);
+            }
+            other => break other.map(|_| None),
+        }
+    };
+    if let Some(place) = place {
+        release(task, &place).await?;
+    }
+    outcome
+}
+
+/// Works under a grant, and renews it. Returns whether the hold has lasted.
+pub(super) async fn work(
+    task: &Task,
+    (grant, mut until): (&Grant, Moment),
+    share: Share,
+    asked: Stamp,
+) -> Result<bool> {
+    if clock::now() >= until {
+        return Ok(false);
+    }
+    let hold = task.begin(grant.key(), share, grant.fence().expect("a fence"), asked);
+    let ends = clock::now() + task.length_of_work();
+    loop {
+        // A holder may use all of its time, and is then too late to renew.
+        let is_last = task.dice.one_in(3);
+        let step = until.since(clock::now()).mul_f64(if is_last { 0.99 } else { 0.5 });
+        pass(step.min(ends.since(clock::now()))).await;
+        if clock::now() >= until {
+            return Ok(false);
+        }
+        task.judge.acts(hold);
+        if is_last || clock::now() >= ends {
+            return Ok(clock::now() + task.run.plan.soon() < until);
+        }
+        let Some(later) = task.client.renew(&by_token(grant)?).await? else {
+            task.judge.loses(hold);
+            return Ok(false);
+        };
+        task.reach(&["Client::renew"]);
+        until = later;
+    }
+}
+
+pub(super) async fn release(task: &Task, grant: &Grant) -> Result<()> {
+    task.client.release(grant).await?;
+    task.client.end(grant).await?;
+    task.reach(&["Client::release", "Client::end"]);
+    Ok(())
+}

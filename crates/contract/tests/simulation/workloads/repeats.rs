@@ -1,0 +1,72 @@
+//! Requests with an id, whose copies reach the store as they would through gateways: `docs/http.md`.
+
+use std::time::Duration;
+
+use leasehold::internal::RequestId;
+use leasehold::{Claimed, Client, Grant, Lock, Moment, Result};
+
+use super::gateway;
+use crate::simulation::judge::Rule;
+use crate::simulation::plan::Fault;
+use crate::simulation::store::kind::Kind;
+use crate::simulation::task::{Task, pass};
+
+/// Whether a request may be repeated in this run. ZooKeeper cannot return a token again, and the
+/// decision about a claim is a record, so these faults could let a stray copy release a hold.
+fn may_repeat(task: &Task, has_strays: bool) -> bool {
+    let plan = &task.run.plan;
+    let loses_records = [Fault::Rollback, Fault::RecordRollback, Fault::Eviction];
+    plan.kind != Kind::ZooKeeper
+        && task.is_troubled()
+        && !(has_strays && plan.faults.iter().any(|fault| loses_records.contains(fault)))
+}
+
+/// Like [`gateway::claim`], but the response to a first copy may be lost. With `has_strays`, more
+/// copies arrive at any time, and their gateways abandon whatever they get.
+pub(super) async fn claim(
+    task: &Task,
+    lock: &Lock,
+    has_strays: bool,
+) -> Result<Option<(Grant, Moment)>> {
+    if !may_repeat(task, has_strays) || task.dice.one_in(2) {
+        return gateway::claim(task, lock).await;
+    }
+    let (plan, asked) = (&task.run.plan, task.now());
+    let id = format!("{:016x}{:016x}", task.dice.bits(), asked.step);
+    let lock = lock.clone().for_request(Some(RequestId::parse(&id, None)?));
+    if has_strays && task.dice.one_in(2) {
+        for _ in 0..=task.dice.below(2) {
+            let times =
+                [(); 3].map(|()| task.dice.up_to(task.dice.pick(&[plan.tick(), plan.soon()])));
+            tokio::spawn(stray(task.client.clone(), lock.clone(), times));
+        }
+        return gateway::claim(task, &lock).await;
+    }
+    let lost = task.client.claim(&lock, None, pass(plan.tick())).await?;
+    let repeated = task.client.claim(&lock, None, pass(plan.tick())).await?;
+    if let (Claimed::Held(first, _) | Claimed::Waiting(first, ..), false) =
+        (&lost, plan.has_operator())
+        && task.run.was_healthy(asked.time, task.process, lock.key())
+    {
+        let is_same = matches!(&repeated, Claimed::Held(it, _) | Claimed::Waiting(it, ..)
+            if it.claim_id() == first.claim_id());
+        task.judge.check(Rule::RepeatGetsTheSameClaim, is_same, format_args!("{repeated:?}"));
+    }
+    match repeated {
+        Claimed::Held(grant, until) => Ok(Some((grant, until))),
+        Claimed::Waiting(place, ..) => gateway::wait(task, &lock, Some(place)).await,
+        Claimed::Refused(_) => Ok(None),
+    }
+}
+
+/// A copy whose caller has disconnected. Its gateway notices that during or after the claim.
+async fn stray(client: Client, lock: Lock, [delay, patience, noticed]: [Duration; 3]) {
+    pass(delay).await;
+    let claimed = tokio::time::timeout(noticed, client.claim(&lock, None, pass(patience))).await;
+    if let Ok(Ok(Claimed::Held(grant, _) | Claimed::Waiting(grant, ..))) = claimed {
+        pass(noticed).await;
+        if client.may_abandon(&grant).await {
+            let _ = client.end(&grant).await;
+        }
+    }
+}
