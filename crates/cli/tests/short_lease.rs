@@ -223,7 +223,10 @@ fn queue_on_first_node(lab: &Lab, cluster: &RedisCluster) -> [Queue; 4] {
 }
 
 fn join_queue(gateway: &Gateway, key: &str) -> Reply {
-    gateway.post(&format!("/v1/locks/{key}/acquire"), &json!({ "ttl_ms": TTL_MS, "wait_ms": 10 }))
+    gateway.post(
+        &format!("/v1/locks/{key}/acquire"),
+        &json!({ "ttl_ms": TTL_MS, "keep_place": true, "wait_ms": 10 }),
+    )
 }
 
 /// Returns the grant of a place whose turn has come.

@@ -212,7 +212,7 @@ async fn waits_long(fleet: &Fleet) {
         fleet.post(0, "locks/long/acquire", json!({ "ttl_ms": 360_000 })).await;
         let mut answer = json!({});
         while !answer["token"].is_string() {
-            let ask = json!({ "wait_ms": 50_000, "place": answer["place"] });
+            let ask = json!({ "wait_ms": 50_000, "keep_place": true, "place": answer["place"] });
             answer = fleet.post(0, "locks/long/acquire", ask).await;
         }
         fleet.post(0, "locks/long/release", json!({ "token": answer["token"] })).await;

@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use axum::Json;
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{Html, IntoResponse, Response};
 use leasehold::{Error, ErrorKind};
 pub(crate) use leasehold_operations::Kind;
 use leasehold_operations::json::{Decision, Party};
 use leasehold_operations::{ErrorCodes, ForeignHolder};
 use serde::Serialize;
+use serde_json::Value;
 use utoipa::ToSchema;
 use utoipa::openapi::{Content, HeaderBuilder, Object, OpenApi, Ref, RefOr, ResponseBuilder, Type};
 
@@ -41,12 +42,20 @@ pub(crate) struct Problem {
     /// same store.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
-    place: Option<Box<str>>,
+    place: Option<Box<Value>>,
     /// The state of the rate limit, if no permit was available.
     #[serde(skip_serializing_if = "Option::is_none")]
     decision: Option<Box<Decision>>,
+    /// The keys in the deadlock that the wait was part of, limited to those the caller may see.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<String>>)]
+    deadlock: Option<Box<Value>>,
+    /// The stored result of work that is `done`. `null` if there was none, or if it was too large.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    result: Option<Box<Value>>,
     #[serde(skip)]
-    retry_after: Option<Duration>,
+    retry_after_seconds: Option<u32>,
 }
 
 impl Problem {
@@ -65,7 +74,9 @@ impl Problem {
             holder: None,
             place: None,
             decision: None,
-            retry_after: transient_kinds.contains(&kind).then_some(Duration::from_secs(1)),
+            deadlock: None,
+            result: None,
+            retry_after_seconds: transient_kinds.contains(&kind).then_some(1),
         }
     }
 
@@ -84,12 +95,51 @@ impl Problem {
         Self { holder: holder.map(Box::new), ..self }
     }
 
+    /// Builds a response whose body also has the top-level fields of `fields`.
+    pub(crate) fn with_fields(self, fields: impl Serialize) -> Response {
+        #[derive(Serialize)]
+        struct Extended<T> {
+            #[serde(flatten)]
+            problem: Problem,
+            #[serde(flatten)]
+            fields: T,
+        }
+        let (status, headers) = self.head();
+        (status, headers, Json(Extended { problem: self, fields })).into_response()
+    }
+
+    fn head(&self) -> (StatusCode, HeaderMap) {
+        let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+        let mut headers = HeaderMap::new();
+        let json = HeaderValue::from_static("application/problem+json");
+        headers.insert(header::CONTENT_TYPE, json);
+        if status == StatusCode::UNAUTHORIZED {
+            headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        }
+        if let Some(seconds) = self.retry_after_seconds {
+            headers.insert(header::RETRY_AFTER, HeaderValue::from(seconds));
+        }
+        (status, headers)
+    }
+
+    pub(crate) fn with_deadlock(self, keys: Option<Vec<String>>) -> Self {
+        Self { deadlock: keys.map(|keys| Box::new(keys.into())), ..self }
+    }
+
+    pub(crate) fn with_result(self, result: Option<String>) -> Self {
+        Self { result: Some(Box::new(result.into())), ..self }
+    }
+
     pub(crate) fn with_place(self, place: String) -> Self {
-        Self { place: Some(place.into()), ..self }
+        Self { place: Some(Box::new(place.into())), ..self }
     }
 
     pub(crate) fn with_decision(self, decision: Decision, retry_after: Duration) -> Self {
-        Self { decision: Some(Box::new(decision)), retry_after: Some(retry_after), ..self }
+        Self {
+            decision: Some(Box::new(decision)),
+            retry_after_seconds: Some(header_seconds(retry_after)),
+            ..self
+        }
     }
 }
 
@@ -106,7 +156,9 @@ pub(crate) fn describe(api: &mut OpenApi) {
         responses.insert("default".to_owned(), RefOr::T(any.clone()));
         for (_, failure) in responses.iter_mut().filter(|(status, _)| !status.starts_with('2')) {
             if let RefOr::T(failure) = failure {
-                failure.content.insert("application/problem+json".to_owned(), body.clone());
+                // A problem with additional fields has its own schema.
+                let content = failure.content.entry("application/problem+json".to_owned());
+                content.or_insert_with(|| body.clone());
             }
         }
     }
@@ -128,7 +180,10 @@ impl From<Error> for Problem {
         let login = error.is_rejected_login().then_some("login-rejected");
         Self {
             reason: ErrorCodes::reason(&error).or(quarantine).or(corrupt).or(login),
-            retry_after: error.quarantine().or(problem.retry_after),
+            retry_after_seconds: error
+                .quarantine()
+                .map(header_seconds)
+                .or(problem.retry_after_seconds),
             ..problem
         }
     }
@@ -136,19 +191,8 @@ impl From<Error> for Problem {
 
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
-        let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        let retry_after = self.retry_after;
-        let mut response = (status, Json(self)).into_response();
-        let headers = response.headers_mut();
-        let json = HeaderValue::from_static("application/problem+json");
-        headers.insert(header::CONTENT_TYPE, json);
-        if status == StatusCode::UNAUTHORIZED {
-            headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
-        }
-        if let Some(wait) = retry_after {
-            headers.insert(header::RETRY_AFTER, HeaderValue::from(seconds(wait)));
-        }
-        response
+        let (status, headers) = self.head();
+        (status, headers, Json(self)).into_response()
     }
 }
 
@@ -165,6 +209,10 @@ pub(crate) async fn explain() -> Html<String> {
         }
     });
     Html(format!("<!doctype html><html lang=\"en\">\n{}</html>\n", blocks.collect::<String>()))
+}
+
+fn header_seconds(span: Duration) -> u32 {
+    u32::try_from(seconds(span)).unwrap_or(u32::MAX)
 }
 
 /// Whole seconds, rounded up.

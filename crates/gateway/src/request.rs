@@ -2,6 +2,7 @@
 
 pub(crate) mod access;
 pub(crate) mod admission;
+pub(crate) mod client_version;
 pub(crate) mod generated_token;
 pub(crate) mod input;
 mod min_version;

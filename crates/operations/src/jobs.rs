@@ -63,6 +63,10 @@ pub struct JobRequest {
     pub ttl_ms: Option<u64>,
     /// The runner's name, shown to other users. Default: the token's name, or the caller's address.
     pub owner: Option<String>,
+    /// A new random UUID, or 32 hex digits, for each call. A retry with the same id and fields gets
+    /// the same turn at any gateway. Keep it secret, like a token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request_id: Option<String>,
 }
 
 impl JobRequest {

@@ -33,6 +33,14 @@ pub struct LockRequest {
     pub stored_slots: Option<bool>,
     /// How many slots to take. Default: 1.
     pub units: Option<u32>,
+    /// Stay in the queue if the wait ends first. The response is then 202 with a `place`, instead of
+    /// 409. A request that has a `place` always keeps it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keep_place: Option<bool>,
+    /// A new random UUID, or 32 hex digits, for each call. A retry with the same id and fields gets
+    /// the same grant or place at any gateway. Keep it secret, like a token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request_id: Option<String>,
     /// The `place` from an earlier response. Keep the rest of the request unchanged.
     pub place: Option<String>,
     /// The holds that the caller keeps while waiting, at most 128. Used to detect deadlocks.
@@ -62,7 +70,7 @@ pub struct Within {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum OnDeadlock {
-    /// Keep waiting. The 202 response includes `deadlock`.
+    /// Keep waiting. The response includes `deadlock`.
     Wait,
     /// Return that response immediately.
     Tell,

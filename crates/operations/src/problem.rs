@@ -35,7 +35,9 @@ pub enum Kind {
     Nested,
     JobFailed,
     JobMissed,
+    Skipped,
     InProgress,
+    Done,
     PayloadMismatch,
     Superseded,
     Changed,
@@ -75,6 +77,8 @@ impl Kind {
             Self::Nested => (409, page!("nested"), "The caller already holds this key"),
             Self::JobFailed => (409, page!("job-failed"), "The job has failed"),
             Self::JobMissed => (409, page!("job-missed"), "The job cannot start"),
+            Self::Skipped => (409, page!("skipped"), "The job is not due"),
+            Self::Done => (409, page!("done"), "The work is already done"),
             Self::InProgress => (409, page!("in-progress"), "The work is in progress"),
             Self::PayloadMismatch => {
                 (422, page!("payload-mismatch"), "The id was used with a different payload")

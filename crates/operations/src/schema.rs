@@ -108,7 +108,7 @@ impl Schema {
 
     fn claims(&mut self) {
         let mut lock = self.add::<LockRequest>();
-        lock.remove("place");
+        lock.retain(|name, _| !["place", "keep_place", "request_id"].contains(&name.as_str()));
         lock["on_deadlock"]["description"] =
             "With `fail`, a wait that is part of a deadlock fails.".into();
         let without = |names: &[&str]| {
@@ -125,7 +125,7 @@ impl Schema {
         let fields = without(&[&ONE_KEY[..], &LockRequest::SHARE].concat());
         self.operation("campaign", &one, fields, "a grant: you are the leader");
         let mut fields = self.add::<JobRequest>();
-        fields.remove("local_zones");
+        fields.retain(|name, _| !["local_zones", "request_id"].contains(&name.as_str()));
         let value = "a grant: run the job. Its hold also has the `attempt` and, for a periodic job, \
                      `scheduled_at`. Or an `action`, which is `skip` or `error`, with a \
                      `reason`, a `message`, and the name of the `error`.";

@@ -85,7 +85,7 @@ fn a_full_gateway_refuses_only_new_claims() {
         assert_eq!(other.release("k", &full.take("k", HOUR)["token"]), true);
     }
     let hold = json!({ "token": full.take("k", HOUR)["token"] });
-    let mut waits = json!({ "wait_ms": 1, "ttl_ms": HOUR });
+    let mut waits = json!({ "keep_place": true, "wait_ms": 1, "ttl_ms": HOUR });
     waits["place"] = full.post("/v1/locks/k/acquire", &waits).body["place"].clone();
     let dapr = json!({ "resourceId": "r", "lockOwner": "o", "expiryInSeconds": 60 });
     for (path, ask) in [

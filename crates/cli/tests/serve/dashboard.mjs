@@ -165,7 +165,7 @@ const walks = {
   async "a deadlock is drawn and a TTL is advised"(browser) {
     const claim = async (key, owner) => {
       const ask = (place) =>
-        post(`v1/locks/${key}/acquire`, { owner, ttl_ms: 600_000, wait_ms: 1, place });
+        post(`v1/locks/${key}/acquire`, { owner, ttl_ms: 600_000, wait_ms: 1, keep_place: true, place });
       const { place } = await ask();
       // A place has a short lease.
       if (place) setInterval(() => ask(place).catch(console.error), 4000).unref();

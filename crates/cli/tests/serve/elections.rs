@@ -48,7 +48,7 @@ fn a_leader_is_elected_proclaims_and_resigns() {
         (ask["note"], ask["owner"]) = (json!("two"), json!("second"));
         let refused = b.post("/v1/elections/boss/campaign", &ask);
         assert_eq!((refused.status, &refused.body["holder"]["note"]), (409, &json!("one")));
-        ask["wait_ms"] = json!(10);
+        (ask["wait_ms"], ask["keep_place"]) = (json!(10), json!(true));
         let waits = b.post("/v1/elections/boss/campaign", &ask);
         assert_eq!(waits.status, 202, "{waits:?}");
 

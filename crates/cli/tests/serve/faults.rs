@@ -42,7 +42,7 @@ fn a_gateway_that_ends_sends_waiters_away_and_keeps_holds() {
     over_each(|lab| {
         let [mut a, b] = [lab.gateway(&[]), lab.gateway(&[])];
         let holder = a.take("k", 600_000);
-        let ask = json!({ "ttl_ms": 600_000, "wait_ms": 50_000 });
+        let ask = json!({ "ttl_ms": 600_000, "keep_place": true, "wait_ms": 50_000 });
         let mut waits = a.begin("/v1/locks/k/acquire", &ask);
         a.wait_for_line("k", 1, 1);
         a.process.terminate();
@@ -102,7 +102,7 @@ fn a_wait_ends_with_its_place_although_the_store_is_away() {
     let lab = Lab::at(redis.url());
     let gateway = lab.gateway(&[]);
     let _holder = gateway.take("k", 600_000);
-    let ask = json!({ "ttl_ms": 600_000, "wait_ms": 5_000 });
+    let ask = json!({ "ttl_ms": 600_000, "keep_place": true, "wait_ms": 5_000 });
     let waits = std::thread::scope(|scope| {
         let waiting = scope.spawn(|| gateway.post("/v1/locks/k/acquire", &ask));
         gateway.wait_for_line("k", 1, 1);

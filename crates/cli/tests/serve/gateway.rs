@@ -82,7 +82,7 @@ impl Gateway {
     /// until the wait or the gateway ends.
     pub(crate) fn take_or_queue(&self, key: &str, mut ask: Value) -> Value {
         let path = format!("/v1/locks/{key}/acquire");
-        ask["wait_ms"] = 1.into();
+        (ask["wait_ms"], ask["keep_place"]) = (1.into(), true.into());
         let reply = self.post(&path, &ask);
         if reply.status != 200 {
             assert_eq!(reply.status, 202, "{reply:?}");

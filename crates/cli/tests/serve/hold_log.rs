@@ -23,7 +23,8 @@ fn each_grant_and_release_has_a_line_without_its_token() {
     let post = |path: &str, body: Value| gateway.post(path, &body).body;
     let note = "a\n\u{9b}\"b";
     let lock = post("/v1/locks/k/acquire", json!({ "owner": "web-1", "note": note }));
-    let place = post("/v1/locks/k/acquire", json!({ "wait_ms": 1 }))["place"].clone();
+    let place =
+        post("/v1/locks/k/acquire", json!({ "keep_place": true, "wait_ms": 1 }))["place"].clone();
     for _ in 0..2 {
         gateway.release("k", &lock["token"]);
         post("/v1/locks/k/acquire", json!({ "place": place, "wait_ms": 30_000 }));

@@ -84,7 +84,7 @@ fn crossing(gateway: &Gateway) -> [Value; 2] {
         let ask = json!({ "ttl_ms": 600_000 });
         let fence = &gateway.post(&format!("/v1/locks/{key}/acquire"), &ask).body["fence"];
         let within = json!([{ "key": key, "fence": fence }]);
-        json!({ "ttl_ms": 600_000, "wait_ms": 1, "note": "mine", "within": within })
+        json!({ "ttl_ms": 600_000, "keep_place": true, "wait_ms": 1, "note": "mine", "within": within })
     })
 }
 

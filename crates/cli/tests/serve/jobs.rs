@@ -9,7 +9,7 @@ use crate::serve::gateway::{Gateway, over_each};
 
 fn begin(gateway: &Gateway, ask: &Value) -> Value {
     let reply = gateway.post("/v1/jobs/report/begin", ask);
-    assert_eq!(reply.status, 200, "{reply:?}");
+    assert_eq!(reply.status, if reply.body["action"] == "run" { 200 } else { 409 }, "{reply:?}");
     reply.body
 }
 

@@ -20,7 +20,8 @@ fn two_gateways_exclude_each_other_and_fences_grow() {
                 let (gateways, busy, fences) = (&gateways, &busy, &fences);
                 scope.spawn(move || {
                     for round in 0..ROUNDS {
-                        let mut ask = json!({ "ttl_ms": 60_000, "wait_ms": 50_000 });
+                        let mut ask =
+                            json!({ "ttl_ms": 60_000, "keep_place": true, "wait_ms": 50_000 });
                         // Each poll goes to the other gateway.
                         let mut polls = client + round;
                         let grant = loop {

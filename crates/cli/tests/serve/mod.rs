@@ -19,6 +19,8 @@ mod outside;
 mod overview;
 mod proxy;
 mod recipes;
+mod repeats;
+mod statuses;
 mod stores;
 mod systemd;
 mod tls;

@@ -22,7 +22,11 @@ fn the_work_for_an_id_ends_at_any_gateway_and_only_once() {
         for gateway in [&second, &second, &first] {
             assert_eq!(gateway.post(finish, &end(&turn, "ch_1")).status, 200);
         }
-        assert_eq!(first.post(begin, &ask).body, json!({ "turn": null, "result": "ch_1" }));
+        let done = first.post(begin, &ask);
+        assert_eq!(
+            (done.status, done.problem(), &done.body["result"]),
+            (409, "done", &json!("ch_1"))
+        );
         assert_eq!(
             first.post(begin, &json!({ "fingerprint": "bb" })).problem(),
             "payload-mismatch"
@@ -83,7 +87,7 @@ fn a_waiter_for_a_pool_keeps_its_places_between_requests() {
     over_each(|lab| {
         let gateways = [lab.gateway(&[]), lab.gateway(&[])];
         let ask = |at: usize, wait_ms: u64, places: &Value| {
-            let lock = json!({ "wait_ms": wait_ms, "ttl_ms": 30_000 });
+            let lock = json!({ "keep_place": true, "wait_ms": wait_ms, "ttl_ms": 30_000 });
             gateways[at].post(
                 "/v1/acquire-any",
                 &json!({ "keys": ["a", "b"], "lock": lock, "places": places }),
@@ -115,7 +119,7 @@ fn a_place_is_superseded_and_a_freeze_outlives_its_gateway() {
         drop(gateway);
         let gateway = lab.gateway(&[]);
         let ask = |sequence: u64, wait_ms: u64, place: &Value| {
-            let request = json!({ "sequence": sequence, "wait_ms": wait_ms, "place": place });
+            let request = json!({ "sequence": sequence, "keep_place": true, "wait_ms": wait_ms, "place": place });
             gateway.post("/v1/locks/k/acquire", &request)
         };
         let [older, newer] = [1, 2].map(|sequence| ask(sequence, 300, &Value::Null).body);
@@ -143,7 +147,7 @@ fn a_pool_is_tried_and_awaited_beside_a_dead_shard() {
         assert_eq!(lab.run(&["run", &up, "--", "true"]).code, Some(0));
         fault(&servers[0]);
         let ask = |wait_ms: u64, places: &Value| {
-            let lock = json!({ "wait_ms": wait_ms, "ttl_ms": 30_000 });
+            let lock = json!({ "keep_place": true, "wait_ms": wait_ms, "ttl_ms": 30_000 });
             let request = json!({ "keys": [down, up], "lock": lock, "places": places });
             gateway.post("/v1/acquire-any", &request)
         };

@@ -14,7 +14,8 @@ fn a_place_in_line_outlives_its_gateway() {
     over_each(|lab| {
         let [a, b] = [lab.gateway(&[]), lab.gateway(&[])];
         let holder = b.take("k", 600_000);
-        let mut ask = json!({ "ttl_ms": 600_000, "wait_ms": 10, "owner": "first" });
+        let mut ask =
+            json!({ "ttl_ms": 600_000, "keep_place": true, "wait_ms": 10, "owner": "first" });
         let waits = a.post("/v1/locks/k/acquire", &ask);
         assert_eq!((waits.status, &waits.body["rank"]), (202, &json!(0)), "{waits:?}");
         let second = b.begin("/v1/locks/k/acquire", &json!({ "wait_ms": 50_000 }));
@@ -49,7 +50,7 @@ fn a_place_goes_on_at_a_gateway_with_another_ttl() {
     for verb in ["locks/k/acquire", "elections/k/campaign"] {
         let path = format!("/v1/{verb}");
         let holder = a.take("k", 600_000);
-        let mut ask = json!({ "wait_ms": 1 });
+        let mut ask = json!({ "keep_place": true, "wait_ms": 1 });
         let waits = a.post(&path, &ask);
         assert_eq!(waits.status, 202, "{waits:?}");
         ask["place"] = waits.body["place"].clone();
@@ -65,7 +66,7 @@ fn a_place_is_not_taken_for_a_hold_and_can_be_given_up() {
     over_each(|lab| {
         let gateway = lab.gateway(&[]);
         let _holder = gateway.take("k", 600_000);
-        let ask = json!({ "ttl_ms": 600_000, "wait_ms": 1 });
+        let ask = json!({ "ttl_ms": 600_000, "keep_place": true, "wait_ms": 1 });
         let waits = gateway.post("/v1/locks/k/acquire", &ask).body;
         let place = json!({ "token": waits["place"] });
         for verb in ["renew", "check"] {
@@ -88,7 +89,7 @@ fn a_client_that_hangs_up_leaves_nothing_behind() {
     over_each(|lab| {
         let gateway = lab.gateway(&[]);
         let holder = gateway.take("k", 3_600_000);
-        let ask = json!({ "ttl_ms": 3_600_000, "wait_ms": 50_000 });
+        let ask = json!({ "ttl_ms": 3_600_000, "keep_place": true, "wait_ms": 50_000 });
         let waiting: Vec<_> = (0..5).map(|_| gateway.begin("/v1/locks/k/acquire", &ask)).collect();
         gateway.wait_for_line("k", 1, 5);
         drop(waiting);
@@ -109,7 +110,7 @@ fn a_request_waits_no_longer_than_the_gateway_allows() {
     let lab = Lab::new();
     let gateway = lab.gateway(&["--longest-wait", "1s"]);
     let _holder = gateway.take("k", 600_000);
-    let ask = json!({ "ttl_ms": 600_000, "wait_ms": 3_600_000 });
+    let ask = json!({ "ttl_ms": 600_000, "keep_place": true, "wait_ms": 3_600_000 });
     let waits = gateway.post("/v1/locks/k/acquire", &ask);
     assert_eq!((waits.status, &waits.body["rank"]), (202, &json!(0)), "{waits:?}");
 }
@@ -155,7 +156,7 @@ fn each_waiting_request_is_granted<const KEYS: usize, const CLIENTS: usize>() {
         };
         let one = |key: &str| {
             let _alarm = Alarm(&failed);
-            let mut ask = json!({ "ttl_ms": 600_000, "wait_ms": 50_000 });
+            let mut ask = json!({ "ttl_ms": 600_000, "keep_place": true, "wait_ms": 50_000 });
             while !failed.load(Ordering::Relaxed) {
                 let reply = gateway.post(&format!("/v1/locks/{key}/acquire"), &ask);
                 match reply.status {

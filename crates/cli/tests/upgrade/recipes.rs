@@ -52,7 +52,13 @@ pub(crate) fn fill(lab: &Lab, store: Store, checkout: &Path) -> Value {
 
 /// Joins the queue of a held key, with a TTL that is long enough for a short lease.
 pub(crate) fn place_at(gateway: &Gateway, key: &str) -> String {
-    let answer = gateway.acquire(key, &json!({ "ttl_ms": 50_000, "wait_ms": 2000 }));
+    let mut request = json!({ "ttl_ms": 50_000, "wait_ms": 2000 });
+    let mut answer = gateway.acquire(key, &request);
+    // A gateway before 0.3.0 always returns a place, and rejects the field that asks for one.
+    if answer["place"].is_null() {
+        request["keep_place"] = true.into();
+        answer = gateway.acquire(key, &request);
+    }
     answer["place"].as_str().unwrap_or_else(|| panic!("{answer}")).to_owned()
 }
 

@@ -301,7 +301,7 @@ async fn give_up_run(client: &Client, grant: &Grant) {
 }
 
 /// Guards a new claim whose token the caller has not received. If the caller disconnects or a later
-/// step fails, dropping this releases the claim, which no one else could do.
+/// step fails, dropping this releases the claim, unless another copy of the request has adopted it.
 pub(crate) struct UndeliveredGrant<'a> {
     sessions: &'a Arc<Sessions>,
     grant: Option<Grant>,
@@ -324,6 +324,9 @@ impl Drop for UndeliveredGrant<'_> {
         if let Some(grant) = self.grant.take() {
             let (sessions, has_run) = (Arc::clone(self.sessions), self.has_run);
             tokio::spawn(async move {
+                if !sessions.client.may_abandon(&grant).await {
+                    return;
+                }
                 if has_run {
                     give_up_run(&sessions.client, &grant).await;
                 }

@@ -9,6 +9,7 @@ use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use leasehold::Key;
+use leasehold::internal::RequestId;
 use leasehold_operations::json::in_words_of_json;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -42,6 +43,14 @@ impl<S: Send + Sync> FromRequestParts<S> for Name {
         };
         key(&text).map(Self)
     }
+}
+
+/// Parses a body's optional `request_id`, which only applies together with the same `owner`.
+pub(crate) fn request_id(
+    id: Option<&str>,
+    owner: Option<&str>,
+) -> Result<Option<RequestId>, Problem> {
+    Ok(id.map(|id| RequestId::parse(id, owner)).transpose()?)
 }
 
 pub(crate) fn key(text: &str) -> Result<Key, Problem> {

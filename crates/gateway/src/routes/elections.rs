@@ -19,6 +19,7 @@ use crate::gateway::Gateway;
 use crate::holds::log::HoldKind;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
+use crate::request::client_version::SupportedClient;
 use crate::request::input::{Input, Lookup, Name, Params};
 use crate::routes::events;
 use crate::routes::locks::{self, Hold, Waiting, lost};
@@ -50,14 +51,15 @@ impl ToSchema for Campaign {}
     params(Name),
     responses(
         (status = 200, description = "The caller is the leader", body = Granted),
-        (status = 202, description = "The request is still waiting", body = Waiting),
-        (status = 409, description = "Another client is the leader, and the request was not queued"),
+        (status = 202, description = "With `keep_place`, the request is still waiting", body = Waiting),
+        (status = 409, description = "Another client is the leader, and the request is not queued"),
         (status = 410, description = "The queue position expired. Retry without `place`"),
     ),
 )]
 pub(crate) async fn campaign(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
+    _: SupportedClient,
     Name(key): Name,
     Input(body): Input<LockRequest>,
 ) -> Result<Response, Problem> {

@@ -14,9 +14,10 @@ use utoipa::ToSchema;
 use crate::gateway::Gateway;
 use crate::holds::log::HoldKind;
 use crate::holds::sessions::UndeliveredGrant;
-use crate::problem::Problem;
+use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
-use crate::request::input::{Input, Name};
+use crate::request::client_version::SupportedClient;
+use crate::request::input::{self, Input, Name};
 use crate::routes::locks;
 
 /// A request to do some work only once.
@@ -34,47 +35,51 @@ pub(crate) struct BeginOnce {
     keep_ms: Option<u64>,
     /// The SHA-256 hash of the payload, in lowercase hex.
     fingerprint: Option<String>,
+    /// A new random UUID, or 32 hex digits, for each call. A retry with the same id and fields gets
+    /// the same turn at any gateway. Keep it secret, like a token.
+    request_id: Option<String>,
 }
 
-/// Whether the caller should do the work.
+/// The caller's turn to do the work.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct BegunOnce {
-    /// The hold, if the caller should do the work. `null` if the work is already done.
-    turn: Option<Granted>,
-    /// The stored result of completed work. `null` if there was no result, or if it was too large.
-    result: Option<String>,
+    /// The hold.
+    turn: Granted,
 }
 
 /// Start the work for an id, or get its result
 ///
-/// If the response has a `turn`, do the work, renew the hold like any lock, and send `finish`. If
+/// After a 200, do the work, renew the hold like any lock, and send `finish`. If
 /// the work fails, release the hold so that the next caller can do it.
 #[utoipa::path(
     post, path = "/v1/idempotency/{key}/begin", tag = "idempotency",
     operation_id = "begin_idempotent", request_body = BeginOnce,
     params(Name),
     responses(
-        (status = 200, description = "The caller should do the work, or it is already done", body = BegunOnce),
-        (status = 409, description = "Another caller is doing the work"),
+        (status = 200, description = "The caller should do the work", body = BegunOnce),
+        (status = 409, description = "The problem is `done`, with the stored `result`, or `in-progress` \
+                                      if another caller is doing the work"),
         (status = 422, description = "The id was used with a different payload"),
     ),
 )]
 pub(crate) async fn begin(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
+    _: SupportedClient,
     Name(key): Name,
     Input(body): Input<BeginOnce>,
 ) -> Result<Json<BegunOnce>, Problem> {
     let began = clock::now();
     caller.require(Verb::Acquire, &key)?;
-    let BeginOnce { ttl_ms, wait_ms, owner, keep_ms, fingerprint } = body;
+    let BeginOnce { ttl_ms, wait_ms, owner, keep_ms, fingerprint, request_id } = body;
+    let request_id = input::request_id(request_id.as_deref(), owner.as_deref())?;
     let client = gateway.client_for(&caller, ttl_ms, owner.as_deref())?;
     let id = IdempotentRequest { keep_ms, fingerprint }.key(&client, key)?;
     let wait =
         Duration::from_millis(wait_ms.unwrap_or_default()).min(gateway.settings.longest_wait);
     let _slot = (!wait.is_zero()).then(|| gateway.admission.reserve(&caller.name)).transpose()?;
     let _room = gateway.sessions.admit().await?;
-    let lock = id.detached_lock();
+    let lock = id.detached_lock().for_request(request_id);
     let holder = Mutex::new(None);
     let claim = || async {
         let claimed = client.try_claim(&lock).await?;
@@ -99,7 +104,9 @@ pub(crate) async fn begin(
     let needless = |(undelivered, grant, _)| {
         let gateway = &gateway;
         async move {
-            release(gateway, &grant).await;
+            if gateway.client.may_abandon(&grant).await {
+                release(gateway, &grant).await;
+            }
             drop(undelivered);
         }
     };
@@ -111,18 +118,20 @@ pub(crate) async fn begin(
     };
     let delivery = delivery.map_err(|error| {
         id.count_refusal(&error);
-        // The holder lets a caller recognize its own request whose response was lost.
         let holder = holder.lock().take().filter(|_| error.kind() == ErrorKind::InProgress);
         Problem::from(error).held_by(holder)
     });
-    Ok(Json(match delivery? {
-        Delivery::Done(result) => BegunOnce { turn: None, result },
+    match delivery? {
+        Delivery::Done(result) => {
+            let detail = format!("the work for {:?} is already done. Use its `result`", lock.key());
+            Err(Problem::new(Kind::Done, detail).with_result(result))
+        }
         Delivery::First((undelivered, grant, deadline)) => {
             let turn = locks::granted(&grant, deadline, began)?;
             undelivered.mark_delivered();
-            BegunOnce { turn: Some(turn), result: None }
+            Ok(Json(BegunOnce { turn }))
         }
-    }))
+    }
 }
 
 /// Work that has succeeded.

@@ -5,19 +5,22 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::internal::WorkEnd;
-use leasehold::{Begin, Claimed, Fence, JobStatus, RunState, clock};
+use axum::response::{IntoResponse, Response};
+use leasehold::internal::{RequestId, WorkEnd};
+use leasehold::{Begin, Claimed, Fence, Grant, JobStatus, RunState, clock};
 use leasehold_operations::json::{Job, millis};
 use leasehold_operations::{JobAnswer, JobRequest};
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use utoipa::openapi::{RefOr, Schema};
+use utoipa::{PartialSchema, ToSchema};
 
 use crate::gateway::Gateway;
 use crate::holds::log::HoldKind;
 use crate::holds::sessions::UndeliveredGrant;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
-use crate::request::input::{Input, JobOrder, Name, Params, Wanted, search_text};
+use crate::request::client_version::SupportedClient;
+use crate::request::input::{self, Input, JobOrder, Name, Params, Wanted, search_text};
 use crate::routes::locks;
 
 /// A list of jobs.
@@ -75,45 +78,66 @@ pub(crate) async fn list(
 ///
 /// At most one run succeeds per period or version, as long as the store keeps the job's record. If
 /// the job is due within 30 seconds, including as a retry after a failure, the request waits until
-/// then. `action` tells you what to do. For `run`, do the work, renew the hold, and send `end`. If
-/// you never send `end`, the next client runs the job once the hold has expired.
+/// then. After a 200, do the work, renew the hold, and send `end`. If you never send `end`, the next
+/// client runs the job once the hold has expired.
 #[utoipa::path(
     post, path = "/v1/jobs/{key}/begin", tag = "jobs",
     request_body = JobRequest,
     params(Name),
-    responses((status = 200, description = "Whether the caller should run the job", body = JobAnswer)),
+    responses(
+        (status = 200, description = "The caller should run the job", body = JobAnswer),
+        (status = 409, description = "The caller must not run the job. `action` says whether this \
+                                      is an error",
+            body = NoTurn, content_type = "application/problem+json"),
+    ),
 )]
 pub(crate) async fn begin(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
+    _: SupportedClient,
     Name(key): Name,
     Input(body): Input<JobRequest>,
-) -> Result<Json<JobAnswer>, Problem> {
+) -> Result<Response, Problem> {
     let since = clock::now();
     caller.require(Verb::Acquire, &key)?;
     let client = gateway.client_for(&caller, body.ttl_ms, body.owner.as_deref())?;
     let job = body.job(&client, key.clone(), Duration::ZERO)?;
     let not_due = async |begin| {
         let times = gateway.call_store(job.times()).await.ok().flatten();
-        Json(JobAnswer::not_now(&job, begin, times))
+        no_turn(JobAnswer::not_now(&job, begin, times))
     };
+    let id = input::request_id(body.request_id.as_deref(), body.owner.as_deref())?;
+    let lock = job.lock().clone().for_request(id.map(RequestId::for_job));
+    let resumed = async |grant: &Grant, deadline| {
+        let info = gateway.call_store(job.resume_detached(grant)).await?;
+        Ok(Json(JobAnswer::turn(locks::granted(grant, deadline, since)?, info)).into_response())
+    };
+    // This comes first, because the run that an earlier copy started may make the job look not due.
+    let earlier = gateway.call_store(Box::pin(client.earlier_hold(&lock))).await?;
+    if let Some(claimed @ Claimed::Held(grant, deadline)) = &earlier {
+        gateway.sessions.track(claimed, true);
+        return resumed(grant, *deadline).await;
+    }
     // The request may have to wait for the job to become due.
     let _slot = gateway.admission.reserve(&caller.name)?;
     loop {
         if let Some(settled) = wait_until_due(&gateway, &job).await? {
             return Ok(not_due(settled).await);
         }
-        let claimed = gateway.try_claim(&client, job.lock()).await?;
+        let claimed = gateway.try_claim(&client, &lock).await?;
         let owner = body.owner.as_deref();
         gateway.sessions.log.claimed(HoldKind::Job, &caller.name, owner, &claimed, None);
         let (grant, deadline) = match claimed {
+            Claimed::Held(grant, deadline) if grant.is_adopted() => {
+                return resumed(&grant, deadline).await;
+            }
             Claimed::Held(grant, deadline) => (grant, deadline),
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
                 let holder = locks::holder_ahead(&caller, &key, &ahead);
                 let answer = JobAnswer::not_now(&job, Begin::behind(ahead), None);
                 // A migration waits while the key is `running` or `paused`, so it is not `missed`.
                 let outcome = answer.reason.filter(|_| body.migration).unwrap_or(answer.outcome);
-                return Ok(Json(JobAnswer { outcome, holder, ..answer }));
+                return Ok(no_turn(JobAnswer { outcome, holder, ..answer }));
             }
         };
         let mut undelivered = UndeliveredGrant::new(&gateway.sessions, &grant);
@@ -124,7 +148,7 @@ pub(crate) async fn begin(
             Ok(info) => {
                 let turn = locks::granted(&grant, deadline, since)?;
                 undelivered.mark_delivered();
-                return Ok(Json(JobAnswer::turn(turn, info)));
+                return Ok(Json(JobAnswer::turn(turn, info)).into_response());
             }
             // Another client has run the job since the check, but it will soon be due again.
             Err(Begin::TooSoon(_)) => {}
@@ -134,6 +158,33 @@ pub(crate) async fn begin(
             }
         }
     }
+}
+
+/// The `OpenAPI` schema for [`no_turn`].
+struct NoTurn;
+
+impl PartialSchema for NoTurn {
+    fn schema() -> RefOr<Schema> {
+        let mut schema = Problem::schema();
+        if let (RefOr::T(Schema::Object(problem)), RefOr::T(Schema::Object(answer))) =
+            (&mut schema, JobAnswer::schema())
+        {
+            problem.description = Some("A problem that says why a job does not run.".to_owned());
+            problem.properties.extend(answer.properties);
+        }
+        schema
+    }
+}
+
+impl ToSchema for NoTurn {}
+
+/// The response for a caller that must not run the job. Its status is an error even for a skip, so
+/// that `curl --fail … && work` is correct.
+fn no_turn(answer: JobAnswer) -> Response {
+    let errors = [Kind::JobFailed, Kind::JobMissed, Kind::Held];
+    let kind = errors.into_iter().find(|kind| Some(kind.name()) == answer.error);
+    let detail = answer.message.clone().unwrap_or_default();
+    Problem::new(kind.unwrap_or(Kind::Skipped), detail).with_fields(answer)
 }
 
 /// Returns `None` once the job may be due, or else the reason why it is not.
@@ -148,10 +199,7 @@ async fn wait_until_due(gateway: &Gateway, job: &leasehold::Job) -> Result<Optio
             );
             Problem::new(Kind::StoreAway, detail)
         })?,
-        () = gateway.closing.cancelled() => {
-            let detail = "this gateway is shutting down. Send the same request to another gateway";
-            return Err(Problem::new(Kind::Closing, detail));
-        }
+        () = gateway.closing.cancelled() => return Err(locks::closing()),
     };
     gateway.outage_log.record(&result);
     Ok(result?)

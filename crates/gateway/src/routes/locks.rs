@@ -1,7 +1,7 @@
 //! Routes for acquiring, renewing, checking and releasing locks.
 //!
-//! A request that waits but is not granted in time gets a `place`: a token for its queue position,
-//! with which the caller resumes the wait in its next request.
+//! A request that is not granted in time leaves the queue, unless it asked for a `place`: a token
+//! for its queue position, with which the caller resumes the wait in its next request.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,6 +25,7 @@ use crate::holds::sessions::UndeliveredGrant;
 use crate::outage::timeout_error;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
+use crate::request::client_version::SupportedClient;
 use crate::request::input::{self, Input, Name};
 use crate::routes::nesting::Nesting;
 
@@ -81,24 +82,25 @@ pub(crate) struct Standing {
 
 /// Acquire a lock
 ///
-/// Set `wait_ms` to wait for the lock. If it is not granted in time, the response is 202 with a
+/// Set `wait_ms` to wait for the lock. With `keep_place`, a wait that ends first returns 202 with a
 /// `place`. To keep your position in the queue, repeat the request with that `place` within
-/// `left_ms`, at any gateway for the same store. A request with a `place` is safe to retry if its
-/// response is lost.
+/// `left_ms`, at any gateway for the same store. A request with a `request_id` or a `place` is safe
+/// to retry if its response is lost.
 #[utoipa::path(
     post, path = "/v1/locks/{key}/acquire", tag = "locks",
     request_body = LockRequest,
     params(Name),
     responses(
         (status = 200, description = "The lock was acquired", body = Granted),
-        (status = 202, description = "The request is still waiting", body = Waiting),
-        (status = 409, description = "The lock is not free, and the request was not queued"),
+        (status = 202, description = "With `keep_place`, the request is still waiting", body = Waiting),
+        (status = 409, description = "The lock is not free, and the request is not queued"),
         (status = 410, description = "The queue position expired. Retry without `place`"),
     ),
 )]
 pub(crate) async fn acquire(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
+    _: SupportedClient,
     Name(key): Name,
     Input(body): Input<LockRequest>,
 ) -> Result<Response, Problem> {
@@ -123,8 +125,19 @@ pub(crate) async fn take(
     } else {
         (None, request.lock(&client, key.clone())?)
     };
+    let lock = lock.for_request(input::request_id(request.request_id.as_deref(), owner)?);
     let nesting = Nesting::new(caller, request)?;
-    let claimed = claim(gateway, caller, &client, &lock, place, request.wait_ms, &nesting).await?;
+    let claimed =
+        match claim(gateway, caller, &client, &lock, place, request.wait_ms, &nesting).await? {
+            Claimed::Waiting(place, _, ahead) if is_new && request.keep_place != Some(true) => {
+                Box::pin(give_up(gateway, caller, &place)).await;
+                if gateway.closing.is_cancelled() {
+                    return Err(closing().held_by(holder_ahead(caller, key, &ahead)));
+                }
+                Claimed::Refused(ahead)
+            }
+            claimed => claimed,
+        };
     gateway.sessions.log.claimed(kind, &caller.name, owner, &claimed, note);
     if let (Some(office), Claimed::Held(grant, _)) = (&office, &claimed) {
         // If announcing the leader fails, release a new claim, because the caller never gets its
@@ -218,10 +231,7 @@ fn respond(
             let (left_ms, place) = (millis(until.since(clock::now())), grant.token());
             let holder = holder_ahead(caller, key, &ahead);
             if gateway.closing.is_cancelled() {
-                let detail = "this gateway is shutting down. Send the same request with `place` \
-                              to another gateway";
-                let problem = Problem::new(Kind::Closing, detail);
-                return Err(problem.held_by(holder).with_place(place));
+                return Err(closing().held_by(holder).with_place(place));
             }
             let (rank, deadlock) = (ahead.rank, nesting.deadlock(caller));
             let waiting = Waiting { key: key.to_string(), place, left_ms, rank, holder, deadlock };
@@ -230,8 +240,24 @@ fn respond(
         Claimed::Refused(ahead) => {
             let holder = holder_ahead(caller, key, &ahead);
             let detail = format!("{key:?} is not free. Retry later, or wait with `wait_ms`");
-            Err(Problem::new(Kind::Held, detail).held_by(holder))
+            Err(Problem::new(Kind::Held, detail)
+                .held_by(holder)
+                .with_deadlock(nesting.deadlock(caller)))
         }
+    }
+}
+
+pub(crate) fn closing() -> Problem {
+    let detail = "this gateway is shutting down. Send the same request to another gateway, with \
+                  `place` if this response has one";
+    Problem::new(Kind::Closing, detail)
+}
+
+/// Releases a new hold or queue position whose token the caller has not received. If that fails, it
+/// expires.
+pub(crate) async fn give_up(gateway: &Gateway, caller: &Caller, grant: &Grant) {
+    if gateway.client.may_withdraw(grant).await {
+        let _ = end(gateway, caller, HoldKind::Lock, grant).await;
     }
 }
 

@@ -9,7 +9,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use futures::future::join_all;
-use leasehold::{Attempt, Claimed, Client, Grant, Lock, Pool, clock};
+use leasehold::{Attempt, Claimed, Client, Lock, Pool, clock};
 use leasehold_operations::json::{Party, millis};
 use leasehold_operations::{Granted, LockRequest, Rebalance, RebalanceRequest};
 use serde::{Deserialize, Serialize};
@@ -18,8 +18,10 @@ use utoipa::ToSchema;
 
 use crate::gateway::Gateway;
 use crate::holds::log::HoldKind;
+use crate::holds::sessions::UndeliveredGrant;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
+use crate::request::client_version::SupportedClient;
 use crate::request::input::{self, Input, Name};
 use crate::routes::locks::{self, KeyedHold};
 use crate::routes::nesting::Nesting;
@@ -81,8 +83,8 @@ pub(crate) struct GrantedAny {
     request_body = AcquireAny,
     responses(
         (status = 200, description = "A member was acquired", body = GrantedAny),
-        (status = 202, description = "The request is still waiting", body = WaitingForAny),
-        (status = 409, description = "No member is free, and the request was not queued. `holder` \
+        (status = 202, description = "With `keep_place`, the request is still waiting", body = WaitingForAny),
+        (status = 409, description = "No member is free, and the request is not queued. `holder` \
                                       is the first member's holder"),
         (status = 410, description = "A queue position expired. Retry without `places`"),
     ),
@@ -90,6 +92,7 @@ pub(crate) struct GrantedAny {
 pub(crate) async fn acquire_any(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
+    _: SupportedClient,
     Input(AcquireAny { keys, lock: request, places }): Input<AcquireAny>,
 ) -> Result<Response, Problem> {
     let began = clock::now();
@@ -103,12 +106,18 @@ pub(crate) async fn acquire_any(
         caller.require(Verb::Acquire, &input::key(key)?)?;
     }
     let client = gateway.client_for(&caller, request.ttl_ms, request.owner.as_deref())?;
-    let pool = request.pool(&client, &keys.iter().map(String::as_str).collect::<Vec<_>>())?;
-    let respond = |claimed: &Claimed, grant: &Grant, deadline| {
-        let (owner, note) = (request.owner.as_deref(), request.note.as_deref());
-        gateway.sessions.log.claimed(HoldKind::Lock, &caller.name, owner, claimed, note);
+    let (owner, note) = (request.owner.as_deref(), request.note.as_deref());
+    let id = input::request_id(request.request_id.as_deref(), owner)?;
+    let members = request.locks(&client, &keys.iter().map(String::as_str).collect::<Vec<_>>())?;
+    let pool = Pool::new(members.into_iter().map(|member| member.for_request(id)))?;
+    let respond = async |mut claimed: Claimed| {
+        if places.is_empty() {
+            claimed = Box::pin(same_member(&gateway, &client, &pool, claimed)).await?;
+        }
+        let Claimed::Held(grant, deadline) = &claimed else { return Err(none_is_free()) };
+        gateway.sessions.log.claimed(HoldKind::Lock, &caller.name, owner, &claimed, note);
         let Granted { key, fence, token, left_ms, waited_ms, .. } =
-            locks::granted(grant, deadline, began)?;
+            locks::granted(grant, *deadline, began)?;
         let places = places.iter().filter(|place| place.key != key).cloned().collect();
         Ok(Json(GrantedAny { key, fence, token, left_ms, waited_ms, places }).into_response())
     };
@@ -116,9 +125,7 @@ pub(crate) async fn acquire_any(
     if places.is_empty() {
         let trying = Box::pin(try_any(&gateway, &client, &pool, !wait.is_zero()));
         match gateway.sessions.claim(trying).await {
-            Ok(ref claimed @ Claimed::Held(ref grant, until)) => {
-                return respond(claimed, grant, until);
-            }
+            Ok(claimed @ Claimed::Held(..)) => return respond(claimed).await,
             Ok(refused) if wait.is_zero() => {
                 let holder = holder_of(&caller, &pool.members()[0], &refused);
                 return Err(none_is_free().held_by(holder));
@@ -148,11 +155,45 @@ pub(crate) async fn acquire_any(
     let decisive = held.or_else(|| outcomes.iter().position(is_decisive));
     if let Some(decisive) = decisive.map(|at| outcomes.remove(at)) {
         give_up(&gateway, &caller, outcomes.into_iter().flatten(), &places).await;
-        let claimed = decisive?;
-        let Claimed::Held(grant, deadline) = &claimed else { return Err(none_is_free()) };
-        return respond(&claimed, grant, *deadline);
+        return respond(decisive?).await;
+    }
+    if places.is_empty() && request.keep_place != Some(true) {
+        return Err(leave_queues(&gateway, &caller, &pool.members()[0], outcomes).await);
     }
     still_waiting(&caller, pool.members(), outcomes, &places)
+}
+
+/// Replaces a new hold with the member that an earlier copy of the request got, if there is one.
+async fn same_member(
+    gateway: &Gateway,
+    client: &Client,
+    pool: &Pool,
+    claimed: Claimed,
+) -> Result<Claimed, Problem> {
+    let Claimed::Held(grant, _) = &claimed else { return Ok(claimed) };
+    let undelivered = UndeliveredGrant::new(&gateway.sessions, grant);
+    let Some(earlier) = gateway.call_store(client.earlier_member(pool.members(), grant)).await?
+    else {
+        undelivered.mark_delivered();
+        return Ok(claimed);
+    };
+    gateway.sessions.track(&earlier, true);
+    Ok(earlier)
+}
+
+/// Ends a wait that does not keep its places, and returns its error.
+async fn leave_queues(
+    gateway: &Gateway,
+    caller: &Caller,
+    first: &Lock,
+    outcomes: Vec<Result<Claimed, Problem>>,
+) -> Problem {
+    let holder = outcomes[0].as_ref().ok().and_then(|it| holder_of(caller, first, it));
+    // A member whose store did not respond may be free.
+    let failure = outcomes.iter().find_map(|outcome| outcome.as_ref().err().cloned());
+    give_up(gateway, caller, outcomes.into_iter().flatten(), &[]).await;
+    let closing = gateway.closing.is_cancelled().then(locks::closing);
+    closing.or(failure).unwrap_or_else(none_is_free).held_by(holder)
 }
 
 async fn try_any(
@@ -238,8 +279,7 @@ fn none_is_free() -> Problem {
     Problem::new(Kind::Held, "no member of the pool is free. Retry later, or wait with `wait_ms`")
 }
 
-/// Releases the holds and queue positions whose tokens the caller has not received. If that fails,
-/// they expire.
+/// Releases the holds and queue positions whose tokens the caller has not received.
 ///
 /// Only the caller may release its `places`. It may also have sent them to another gateway, and
 /// been granted one of them there.
@@ -253,7 +293,7 @@ async fn give_up(
         if let Claimed::Held(grant, _) | Claimed::Waiting(grant, ..) = claimed
             && places.iter().all(|place| place.key != grant.key().as_str())
         {
-            let _ = locks::end(gateway, caller, HoldKind::Lock, &grant).await;
+            locks::give_up(gateway, caller, &grant).await;
         }
     });
     join_all(ending).await;

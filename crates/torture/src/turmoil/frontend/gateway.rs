@@ -29,6 +29,8 @@ const MAX_WAIT: Duration = Duration::from_secs(50);
 
 pub(super) struct Gateway {
     owner: String,
+    /// An earlier release may reject `request_id` and `keep_place`.
+    is_previous: bool,
     pub(super) route: Route,
     pub(super) relay: Relay,
     /// Keeps other local users away from the store.
@@ -53,7 +55,7 @@ pub(super) fn start(launch: Launch) -> Started {
 }
 
 pub(super) fn serve(
-    Launch { mut command, store, owner, seed, log, .. }: Launch,
+    Launch { mut command, store, owner, seed, is_previous, log, .. }: Launch,
 ) -> (Child, JoinHandle<()>, Arc<Gateway>) {
     command.args(["serve", "--listen", "127.0.0.1:0", "--no-history"]);
     let (access_token, token_file) = grant_access();
@@ -75,7 +77,8 @@ pub(super) fn serve(
     let rate = 90 + 10 * (seed % 3);
     let route = Route { gateway: port, rate, latency: Duration::ZERO };
     let relay = Relay::start(route.clone());
-    let gateway = Gateway { owner, route, relay, access_token, _token_file: token_file };
+    let gateway =
+        Gateway { owner, is_previous, route, relay, access_token, _token_file: token_file };
     (child, reader, Arc::new(gateway))
 }
 
@@ -104,15 +107,79 @@ impl Gateway {
         let (head, body) = response.split_once("\r\n\r\n").unwrap_or_default();
         // A kill can truncate the response.
         let body: Value = serde_json::from_str(body).map_err(Problem::no_response)?;
-        if head.starts_with("HTTP/1.1 2") { Ok(body) } else { Err(Problem::read(&body)) }
+        let problem = Problem::read(&body);
+        let is_decided = body["action"].is_string() || problem.kind == "done";
+        if head.starts_with("HTTP/1.1 2") || is_decided { Ok(body) } else { Err(problem) }
+    }
+
+    /// Sends a new claim, as an unreliable network and a retrying proxy would. All of this process's
+    /// callers have the same owner name, so only the request id tells their copies apart.
+    async fn post_claim(
+        &self,
+        route: [&str; 3],
+        fields: &Value,
+    ) -> Result<(Value, Moment), Problem> {
+        let send = async |fields: &Value| {
+            let sent = clock::now();
+            self.post(route, fields).await.map(|response| (response, sent))
+        };
+        if self.is_previous {
+            return send(fields).await;
+        }
+        let mut fields = fields.clone();
+        fields["request_id"] = format!("{:032x}", u128::from_be_bytes(random_bytes())).into();
+        let [choice, delay, ..] = random_bytes();
+        match choice % 6 {
+            // The first response is lost.
+            0 => {
+                let lost = send(&fields).await;
+                let repeated = send(&fields).await;
+                self.compare(route[1], lost.ok(), &repeated).await?;
+                repeated
+            }
+            // Another copy is sent at the same time, and its connection closes at some point.
+            1 => {
+                let disconnect = Duration::from_micros(u64::from(delay) * 80);
+                tokio::join!(tokio::time::timeout(disconnect, send(&fields)), send(&fields)).1
+            }
+            _ => send(&fields).await,
+        }
+    }
+
+    /// Fails if a request was blocked by its first copy, or got a second hold next to it.
+    async fn compare(
+        &self,
+        key: &str,
+        first: Option<(Value, Moment)>,
+        repeated: &Result<(Value, Moment), Problem>,
+    ) -> Result<(), Problem> {
+        let token = |response: &Value| response.get("turn").unwrap_or(response)["token"].clone();
+        let Some(first) = first.map(|it| token(&it.0)).filter(Value::is_string) else {
+            return Ok(());
+        };
+        let differs = match repeated {
+            Ok((response, _)) => token(response) != first,
+            Err(problem) => ["held", "in-progress"].contains(&problem.kind.as_str()),
+        };
+        // If the first hold is still active, it was active throughout the second request.
+        if differs && self.post(["locks", key, "check"], &json!({ "token": first })).await.is_ok() {
+            return Err(Problem::new(
+                "unrecognized",
+                "a repeated request did not get its own hold",
+            ));
+        }
+        Ok(())
     }
 
     /// Waits in two requests, so that the second one resumes a place in the queue. Returns the
     /// last response and when its request was sent.
     async fn acquire(&self, claim: &Claim, mut fields: Value) -> Result<(Value, Moment), Problem> {
-        let (key, sent) = (claim.keys[0].as_str(), clock::now());
+        let key = claim.keys[0].as_str();
+        if !self.is_previous {
+            fields["keep_place"] = true.into();
+        }
         fields["wait_ms"] = millis(claim.wait / 2).into();
-        let first = self.post(["locks", key, "acquire"], &fields).await?;
+        let (first, sent) = self.post_claim(["locks", key, "acquire"], &fields).await?;
         let Some(place) = first["place"].as_str() else { return Ok((first, sent)) };
         fields["place"] = place.into();
         let sent = clock::now();
@@ -132,13 +199,12 @@ impl Frontend for Gateway {
 
     async fn claim(&self, claim: &Claim) -> Result<Claimed, Problem> {
         let (key, mut fields) = (claim.keys[0].as_str(), claim.fields(&self.owner));
-        let now = clock::now();
         let (response, sent) = match claim.purpose {
             Purpose::Lock(_) => self.acquire(claim, fields).await?,
-            Purpose::Job => (self.post(["jobs", key, "begin"], &fields).await?, now),
+            Purpose::Job => self.post_claim(["jobs", key, "begin"], &fields).await?,
             Purpose::IdempotencyKey => {
                 fields["wait_ms"] = millis(claim.wait).into();
-                (self.post(["idempotency", key, "begin"], &fields).await?, now)
+                self.post_claim(["idempotency", key, "begin"], &fields).await?
             }
         };
         let grant = response.get("turn").unwrap_or(&response);

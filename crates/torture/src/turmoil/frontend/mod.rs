@@ -53,6 +53,8 @@ pub(super) struct Launch {
     pub(super) owner: String,
     pub(super) linger: Duration,
     pub(super) seed: u64,
+    /// Whether `command` is the previous release.
+    pub(super) is_previous: bool,
     pub(super) log: Box<dyn Fn(String) + Send>,
 }
 
