@@ -1,14 +1,19 @@
-//! Plants a bug in a copy of the CLI, by overwriting part of a Lua script, and expects the checker
-//! to find it.
+//! Plants a bug in a copy of the CLI, by overwriting part of a Lua script or SQL statement, and
+//! expects the checker to find it.
 
 use std::os::unix::fs::PermissionsExt as _;
 
-use leasehold_testbed::{Redis, next_seed};
+use leasehold_testbed::{Postgres, Redis, next_seed};
 
 use crate::lab::{LEASEHOLD, Lab};
 
 fn assert_found(correct: &str, wrong: &str, verdict: &str) {
-    let (redis, lab) = (Redis::start(), Lab::new());
+    assert_found_at(&Redis::start().url(), correct, wrong, verdict);
+}
+
+fn assert_found_at(url: &str, correct: &str, wrong: &str, verdict: &str) {
+    assert!(wrong.len() <= correct.len(), "the bug must fit into the binary");
+    let lab = Lab::new();
     let mut binary = std::fs::read(LEASEHOLD).unwrap();
     let wrong = format!("{wrong:0$}", correct.len());
     let places: Vec<usize> =
@@ -21,7 +26,7 @@ fn assert_found(correct: &str, wrong: &str, verdict: &str) {
     std::fs::write(&planted, binary).unwrap();
     std::fs::set_permissions(&planted, std::fs::Permissions::from_mode(0o755)).unwrap();
     let options = ["torture", "--for", "30s", "--seed", &next_seed().to_string()];
-    let done = Lab::of(&planted, redis.url()).start(&options).finish_slowly();
+    let done = Lab::of(&planted, url).start(&options).finish_slowly();
     assert!(done.code == Some(2) && done.stdout.contains(verdict), "{done:?}");
 }
 
@@ -45,5 +50,37 @@ fn a_compare_and_set_without_a_version_is_found() {
         "elseif string.sub(old or '', 1, 16) ~= ARGV[5] then",
         "elseif false then",
         "A rule was broken",
+    );
+}
+
+/// The bug only shows once the tokens have run ahead of the clock.
+#[test]
+fn a_reservation_of_undrawn_tokens_is_found() {
+    assert_found_at(
+        &Postgres::start().url(),
+        "many := least(many, highest - lowest);",
+        "",
+        "a fencing token did not increase",
+    );
+}
+
+/// Tokens are eight apart, so the rounded ones still increase.
+#[test]
+fn a_rounded_token_in_a_notification_is_found() {
+    assert_found_at(
+        &Postgres::start().url(),
+        "'granted ' || c.id || ' ' || drawn);",
+        "'granted '||c.id||' '||drawn/7*7);",
+        "a waiter was told a wrong token",
+    );
+}
+
+#[test]
+fn a_reused_id_that_keeps_its_old_expiry_is_found() {
+    assert_found_at(
+        &Postgres::start().url(),
+        "kept_until = excluded.kept_until,",
+        "",
+        "a record expired with the one that it replaced",
     );
 }

@@ -12,6 +12,7 @@ use leasehold_core::{
     Claim, Enter, Left, Note, Place, Provided, Record, Renewed, SessionId, Terms, Together,
 };
 
+use super::drill::Drill;
 use super::model::{Entry, Model};
 use crate::fixtures::{key, share, sleep_until, terms};
 use crate::turmoil::log::Span;
@@ -69,12 +70,17 @@ impl<'a> Episode<'a> {
     }
 
     pub(super) async fn run(&mut self, recorder: &Recorder) -> Result<(), Stop> {
+        let (store, prefix, ttl) = (self.store, self.prefix, self.ttl);
+        let session = &self.open().await?;
+        // The drill has its own keys, so its failed requests do not affect the model.
+        if let Err(stop @ Stop::Violation(_)) = (Drill { store, session, prefix, ttl }).run().await
+        {
+            return Err(stop);
+        }
         let mut next_burst = clock::now();
         for _ in 0..BURSTS {
             sleep_until(next_burst).await;
-            let terms = Terms { detached: self.random_below(3) == 0, ..terms(self.ttl, "probe") };
-            let sent = clock::now();
-            self.sessions.push((self.store.open(&terms).await?, sent));
+            self.open().await?;
             // This keeps some holds beyond their first lease.
             for session in 0..self.sessions.len() {
                 if let Some(at) = self.valid_holder(|entry| entry.session == session) {
@@ -88,6 +94,14 @@ impl<'a> Episode<'a> {
             next_burst = next_burst + self.ttl * [1, 4, 7, 7, 14][self.random_below(5)] / 10;
         }
         Ok(())
+    }
+
+    async fn open(&mut self) -> Result<SessionId, Stop> {
+        let terms = Terms { detached: self.random_below(3) == 0, ..terms(self.ttl, "probe") };
+        let sent = clock::now();
+        let session = self.store.open(&terms).await?;
+        self.sessions.push((session.clone(), sent));
+        Ok(session)
     }
 
     fn random_below(&mut self, bound: usize) -> usize {
@@ -301,10 +315,11 @@ impl<'a> Episode<'a> {
     }
 
     async fn reserve(&mut self, at: usize) -> Result<(), Stop> {
+        let count = NonZeroU32::MIN.saturating_add([0, 15, 1023, 8191][self.random_below(4)]);
         let (session, claim, sent) = self.claim_at(at);
         if claim.limit() == 1
             && self.model.entries[at].is_holder
-            && let Some(fences) = self.store.reserve(&session, &claim, NonZeroU32::MIN).await?
+            && let Some(fences) = self.store.reserve(&session, &claim, count).await?
         {
             self.model.check_holds(at, since(sent), "reserved fencing tokens for")?;
             self.model.check_issued(at, fences.first, fences.last())?;
@@ -314,7 +329,7 @@ impl<'a> Episode<'a> {
 
     /// A record with a unique value, which outlasts the episode.
     fn new_record(&mut self) -> Record {
-        let keep = (self.ttl * 100).clamp(Duration::from_mins(10), Record::MAX_KEEP);
+        let keep = long_keep(self.ttl);
         Record::new(self.random.bits().to_string().as_bytes(), keep).expect("it is within bounds")
     }
 
@@ -361,6 +376,11 @@ impl<'a> Episode<'a> {
         self.records.insert(key, winner);
         Ok(())
     }
+}
+
+/// A retention time that outlasts any episode.
+pub(super) fn long_keep(ttl: Duration) -> Duration {
+    (ttl * 100).clamp(Duration::from_mins(10), Record::MAX_KEEP)
 }
 
 fn since(sent: Moment) -> Span {

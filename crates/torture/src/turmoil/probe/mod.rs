@@ -3,8 +3,10 @@
 //!
 //! The checker's worker processes would need hours to send each of them by chance. A probe runs in
 //! the parent process without network faults, so it knows which requests the store has executed,
-//! and in which order. It repeats short random request sequences, called episodes.
+//! and in which order. It repeats short random request sequences, called episodes, and runs a fixed
+//! one before each (`drill.rs`).
 
+mod drill;
 mod episode;
 mod model;
 
