@@ -80,23 +80,32 @@ DECLARE
     locked bigint[];
     lasting bigint[];
     sole bigint[];
+    -- Indexes of the durable claims that cannot use their lock row.
+    queued bigint[];
+    -- The locked rows that store a durable hold.
+    occupied integer[];
     from_then timestamptz;
     at timestamptz;
 BEGIN
     PERFORM leasehold.ready();
     served := '{}';
     -- Do not lock a key that is in use, because its queue would stall during the flush.
-    locked := ARRAY(
-        SELECT c.n FROM (
+    SELECT coalesce(array_agg(c.n), '{}'), array_agg(free.id) FILTER (WHERE free.is_occupied)
+        INTO locked, occupied FROM (
             SELECT k.key, k.n FROM unnest(the_keys) WITH ORDINALITY AS k(key, n)
             WHERE array_position(the_keys, k.key) = k.n AND NOT EXISTS
                 (SELECT FROM leasehold.claims o WHERE o.key = k.key COLLATE "C" OFFSET 0)
             OFFSET 0
         ) c, LATERAL (
-            SELECT FROM leasehold.locks l
-            WHERE l.id = leasehold.lock_of(c.key) AND (l.vacant OR l.session IS NULL)
+            SELECT l.id, NOT l.vacant AND l.session IS NOT NULL AS is_occupied FROM leasehold.locks l
+            WHERE l.id = leasehold.lock_of(c.key) AND (l.vacant OR l.session IS NULL OR l.key IS NULL)
             FOR UPDATE SKIP LOCKED
-        ) free);
+        ) free;
+    -- With thousands of durable holds, many rows store one. Skipping those rows would cost each of
+    -- their claims a flush of its own.
+    IF occupied IS NOT NULL THEN
+        PERFORM leasehold.take(id) FROM unnest(occupied) id;
+    END IF;
     IF true = ANY (heeds[:cardinality(the_keys)]) THEN
         SELECT array_agg(c.n), array_agg(r.value), array_agg(r.version)
             INTO known, contents, versions
@@ -135,7 +144,7 @@ BEGIN
                 key_limit = the_limits[n], note = the_notes[n], since = at, fence = drawn
             FROM unnest(locked) n, LATERAL (
                 SELECT leasehold.lock_of(the_keys[n]) AS id FROM leasehold.sessions s
-                WHERE s.id = the_sessions[n] AND NOT s.dead AND NOT s.kept AND s.expires > at
+                WHERE s.id = the_sessions[n] AND NOT s.dead AND NOT s.durable AND s.expires > at
                     AND s.grants_from <= at OFFSET 0
             ) free
             WHERE l.id = free.id AND coalesce(l.fence, 0) < drawn AND (l.vacant OR NOT EXISTS
@@ -152,7 +161,7 @@ BEGIN
         FROM unnest(locked) n
         WHERE CASE WHEN the_ttls[n] > 0 THEN from_then <= at ELSE the_sessions[n] = ANY (ARRAY(
                 SELECT k.id FROM leasehold.kept_sessions k WHERE k.id = ANY (the_sessions)
-                    AND EXISTS (SELECT FROM leasehold.sessions s WHERE s.id = k.id AND s.kept
+                    AND EXISTS (SELECT FROM leasehold.sessions s WHERE s.id = k.id AND s.durable
                         AND NOT s.dead AND s.expires > at AND s.grants_from <= at OFFSET 0)
                 FOR KEY SHARE SKIP LOCKED)) END
             AND leasehold.lock_of(the_keys[n])
@@ -166,7 +175,7 @@ BEGIN
     IF sole IS NOT NULL THEN
         -- This fails if a session has a tombstone. The claims are then retried individually.
         WITH added AS (
-            INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, kept)
+            INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, durable)
             SELECT the_sessions[n], the_owners[n], the_channel,
                 the_ttls[n] * interval '1 microsecond', at + the_ttls[n] * interval '1 microsecond',
                 from_then, true
@@ -174,15 +183,30 @@ BEGIN
         )
         INSERT INTO leasehold.kept_sessions SELECT * FROM added;
     END IF;
-    UPDATE leasehold.locks SET vacant = false, session = NULL WHERE vacant
-        AND id = ANY (ARRAY(SELECT leasehold.lock_of(the_keys[n]) FROM unnest(lasting) n));
-    WITH added AS (
-        INSERT INTO leasehold.claims SELECT the_sessions[n], the_claims[n], the_keys[n],
+    WITH alone AS (
+        UPDATE leasehold.locks l SET vacant = false, session = the_sessions[n],
+            claim = the_claims[n], key = NULL, fence = drawn
+        FROM unnest(lasting) n
+        WHERE l.id = leasehold.lock_of(the_keys[n]) AND coalesce(l.fence, 0) < drawn
+            AND (l.vacant OR NOT EXISTS
+                (SELECT FROM leasehold.claims o WHERE leasehold.lock_of(o.key) = l.id OFFSET 0))
+        RETURNING n
+    ), copies AS (
+        INSERT INTO leasehold.kept_claims SELECT the_sessions[n], the_claims[n], the_keys[n],
             (SELECT (extract(epoch FROM at) * 1000000)::bigint), the_units[n], the_limits[n],
             the_notes[n], at, drawn, at, true
-        FROM unnest(lasting) n RETURNING *
+        FROM unnest(lasting) n
     )
-    INSERT INTO leasehold.kept_claims SELECT * FROM added;
+    SELECT array_agg(n) INTO queued FROM unnest(lasting) n
+        WHERE n <> ALL (ARRAY(SELECT n FROM alone));
+    IF queued IS NOT NULL THEN
+        -- Another claim of this batch may have taken the row.
+        PERFORM leasehold.take(id) FROM leasehold.locks WHERE (vacant OR session IS NOT NULL)
+            AND id = ANY (ARRAY(SELECT leasehold.lock_of(the_keys[n]) FROM unnest(queued) n));
+        INSERT INTO leasehold.claims SELECT k.* FROM unnest(queued) n, LATERAL (
+            SELECT * FROM leasehold.kept_claims
+            WHERE session = the_sessions[n] AND id = the_claims[n] OFFSET 0) k;
+    END IF;
     served := served || lasting;
     -- One in 64 new sessions runs a cleanup, which deletes up to 128 sessions.
     IF random() * 64 < cardinality(sole) THEN
@@ -210,9 +234,12 @@ SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan S
 SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off AS $$
 DECLARE
-    -- Indexes of the claims that may be holders in a queue.
+    -- Indexes of the claims that may be holders in a queue, and of durable holds in a lock row.
     in_line bigint[];
+    in_row bigint[];
     vacated integer[];
+    -- The sole sessions that this transaction has locked, and those whose hold it has released.
+    closable uuid[];
     ending uuid[];
     is_lasting boolean;
     at timestamptz;
@@ -220,13 +247,15 @@ BEGIN
     PERFORM leasehold.ready();
     SELECT coalesce(array_agg(c.n) FILTER (WHERE own.is_alone), '{}'),
             array_agg(own.id) FILTER (WHERE own.is_alone),
-            array_agg(c.n) FILTER (WHERE NOT own.is_alone)
-        INTO served, vacated, in_line
+            array_agg(c.n) FILTER (WHERE own.session IS NULL),
+            array_agg(c.n) FILTER (WHERE own.session IS NOT NULL AND NOT own.is_alone)
+        INTO served, vacated, in_line, in_row
         FROM unnest(the_keys) WITH ORDINALITY AS c(key, n), LATERAL (
-            SELECT l.id, l.session IS NOT NULL AS is_alone FROM leasehold.locks l
+            SELECT l.id, l.session, l.session IS NOT NULL AND l.key IS NOT NULL AS is_alone
+            FROM leasehold.locks l
             WHERE l.id = leasehold.lock_of(c.key) AND NOT l.vacant AND (l.session IS NULL
                 OR l.session = the_sessions[c.n] AND l.claim = the_claims[c.n]
-                    AND l.key = c.key COLLATE "C")
+                    AND (l.key IS NULL OR l.key = c.key COLLATE "C"))
             FOR UPDATE SKIP LOCKED
         ) own
         WHERE array_position(the_keys, c.key) = c.n
@@ -235,18 +264,36 @@ BEGIN
                 AND s.grants_from <= clock_timestamp() OFFSET 0)
             AND (keeps[c.n] = 0 OR NOT EXISTS
                 (SELECT FROM leasehold.records r WHERE r.key = c.key COLLATE "C" OFFSET 0));
+    IF true = ANY (is_sole) THEN
+        closable := ARRAY(SELECT the_sessions[n] FROM unnest(in_line || in_row) n,
+            LATERAL (SELECT FROM leasehold.kept_sessions WHERE id = the_sessions[n]
+                FOR UPDATE SKIP LOCKED) k,
+            LATERAL (SELECT FROM leasehold.sessions WHERE id = the_sessions[n]
+                FOR UPDATE SKIP LOCKED) s
+            WHERE is_sole[n]);
+    END IF;
+    IF in_row IS NOT NULL THEN
+        WITH gone AS (
+            DELETE FROM leasehold.kept_claims c USING unnest(in_row) n, LATERAL (
+                SELECT ctid AS place, session, key FROM leasehold.kept_claims
+                WHERE session = the_sessions[n] AND id = the_claims[n] OFFSET 0
+            ) own
+            WHERE c.ctid = own.place AND own.key = the_keys[n] COLLATE "C" AND CASE
+                WHEN is_sole[n] THEN own.session = ANY (closable) AND NOT EXISTS
+                    (SELECT FROM leasehold.claims o WHERE o.session = own.session OFFSET 0)
+                ELSE own.session = ANY (ARRAY(
+                    SELECT id FROM leasehold.kept_sessions WHERE id = ANY (the_sessions)
+                    FOR KEY SHARE SKIP LOCKED)) END
+            RETURNING n, c.session, c.key
+        )
+        SELECT served || array_agg(n), vacated || array_agg(leasehold.lock_of(key)),
+                array_agg(session) FILTER (WHERE is_sole[n]), count(*) > 0
+            INTO served, vacated, ending, is_lasting FROM gone;
+    END IF;
     IF vacated IS NOT NULL THEN
         UPDATE leasehold.locks SET vacant = true WHERE id = ANY (vacated);
     END IF;
     IF in_line IS NOT NULL THEN
-        IF true = ANY (is_sole) THEN
-            ending := ARRAY(SELECT the_sessions[n] FROM unnest(in_line) n,
-                LATERAL (SELECT FROM leasehold.kept_sessions WHERE id = the_sessions[n]
-                    FOR UPDATE SKIP LOCKED) k,
-                LATERAL (SELECT FROM leasehold.sessions WHERE id = the_sessions[n]
-                    FOR UPDATE SKIP LOCKED) s
-                WHERE is_sole[n]);
-        END IF;
         -- Holders come first in a queue, so there are no waiters if the last claim holds.
         WITH gone AS (
             DELETE FROM leasehold.claims c USING unnest(in_line) n, LATERAL (
@@ -255,7 +302,7 @@ BEGIN
             ) last
             WHERE c.ctid = last.place AND last.session = the_sessions[n] AND last.id = the_claims[n]
                 AND last.fence IS NOT NULL AND CASE
-                    WHEN is_sole[n] THEN last.session = ANY (ending) AND NOT EXISTS (
+                    WHEN is_sole[n] THEN last.session = ANY (closable) AND NOT EXISTS (
                         SELECT FROM leasehold.claims o
                         WHERE o.session = last.session AND o.id <> last.id OFFSET 0)
                     ELSE NOT last.kept OR last.session = ANY (ARRAY(
@@ -268,13 +315,13 @@ BEGIN
                     WHERE k.session = g.session AND k.id = g.id)
                 FROM gone g WHERE NOT is_sole[g.n]))
         )
-        SELECT served || array_agg(n), array_agg(session) FILTER (WHERE is_sole[n]),
-                bool_or(kept OR is_sole[n])
+        SELECT served || array_agg(n), ending || array_agg(session) FILTER (WHERE is_sole[n]),
+                is_lasting OR bool_or(kept OR is_sole[n])
             INTO served, ending, is_lasting FROM gone;
-        IF ending IS NOT NULL THEN
-            DELETE FROM leasehold.kept_sessions WHERE id = ANY (ending);
-            DELETE FROM leasehold.sessions WHERE id = ANY (ending);
-        END IF;
+    END IF;
+    IF ending IS NOT NULL THEN
+        DELETE FROM leasehold.kept_sessions WHERE id = ANY (ending);
+        DELETE FROM leasehold.sessions WHERE id = ANY (ending);
     END IF;
     IF served = '{}' OR (is_lasting IS NOT TRUE AND 0 = ALL (keeps)) THEN
         RETURN;

@@ -11,7 +11,7 @@ BEGIN
         -- are dropped, because their clients can no longer poll.
         DELETE FROM leasehold.kept_sessions;
         DELETE FROM leasehold.life;
-        UPDATE leasehold.sessions SET kept = true;
+        UPDATE leasehold.sessions SET durable = true;
         UPDATE leasehold.claims SET kept = true;
         INSERT INTO leasehold.kept_sessions SELECT * FROM leasehold.sessions;
         INSERT INTO leasehold.kept_claims

@@ -82,7 +82,7 @@ BEGIN
             greatest((date_part('epoch', at) * 1000000)::bigint, last_ticket + 1), 1, 1, the_note,
             at, NULL, NULL, false
         FROM leasehold.sessions s
-        WHERE ahead IS NOT NULL AND s.id = the_session AND NOT s.dead AND NOT s.kept
+        WHERE ahead IS NOT NULL AND s.id = the_session AND NOT s.dead AND NOT s.durable
             AND s.expires > at AND s.grants_from <= at
         ON CONFLICT (session, id) DO NOTHING;
     IF NOT FOUND THEN

@@ -10,7 +10,7 @@ WITH alone AS (
         key_limit = $5, note = $6, since = clock_timestamp(), fence = greatest(l.fence + 1,
             (SELECT fence_base FROM leasehold.state) + nextval('leasehold.fences'))
     FROM leasehold.sessions s
-    WHERE l.id = leasehold.lock_of($3) AND l.vacant AND s.id = $1 AND NOT s.dead AND NOT s.kept
+    WHERE l.id = leasehold.lock_of($3) AND l.vacant AND s.id = $1 AND NOT s.dead AND NOT s.durable
         AND s.expires > clock_timestamp() AND s.grants_from <= clock_timestamp() AND $7 <> 'stay'
     RETURNING l.fence
 )

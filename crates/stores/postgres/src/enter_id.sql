@@ -10,7 +10,7 @@ WITH alone AS (
             (SELECT fence_base FROM leasehold.state) + nextval('leasehold.fences'))
     FROM leasehold.sessions s
     WHERE l.id = leasehold.lock_of($3[1]) AND l.vacant AND s.id = $1[1] AND NOT s.dead
-        AND NOT s.kept AND s.expires > clock_timestamp() AND s.grants_from <= clock_timestamp()
+        AND NOT s.durable AND s.expires > clock_timestamp() AND s.grants_from <= clock_timestamp()
         AND l.xmin = (SELECT xmin FROM leasehold.locks WHERE id = leasehold.lock_of($3[1]))
         AND NOT EXISTS (SELECT FROM leasehold.records WHERE key = $3[1] COLLATE "C")
     RETURNING l.fence, leasehold.ready()

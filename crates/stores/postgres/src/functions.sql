@@ -188,7 +188,7 @@ BEGIN
         -- Tickets are never reused for a key. While an old snapshot is open, deleted rows stay in
         -- the index, and every search for a reused ticket would have to skip them.
         place := extract(epoch FROM at) * 1000000;
-        SELECT grants_from, kept INTO own FROM leasehold.sessions
+        SELECT grants_from, durable INTO own FROM leasehold.sessions
             WHERE id = the_session AND NOT dead AND expires > at;
         IF NOT FOUND THEN
             outcome := 'ended';
@@ -205,7 +205,7 @@ BEGIN
             held := mine.fence;
             IF held IS NULL AND how = 'try' THEN
                 DELETE FROM leasehold.claims WHERE session = the_session AND id = the_claim;
-                IF own.kept AND leasehold.is_freeze(the_note) THEN
+                IF own.durable AND leasehold.is_freeze(the_note) THEN
                     PERFORM leasehold.keep(the_session, the_claim);
                 END IF;
                 PERFORM leasehold.settle(the_key, NULL);
@@ -241,16 +241,17 @@ BEGIN
         IF fits THEN
             INSERT INTO leasehold.claims VALUES (
                 the_session, the_claim, the_key, place, the_units, the_limit, the_note, at,
-                (SELECT fence_base + nextval('leasehold.fences') FROM leasehold.state), at, own.kept
+                (SELECT fence_base + nextval('leasehold.fences') FROM leasehold.state), at,
+                own.durable
             ) RETURNING claims.fence INTO held;
-            IF own.kept THEN
+            IF own.durable THEN
                 PERFORM leasehold.keep(the_session, the_claim);
             END IF;
         ELSIF NOT fits AND how = 'wait' THEN
             INSERT INTO leasehold.claims VALUES (
                 the_session, the_claim, the_key, place, the_units, the_limit, the_note, at,
-                NULL, NULL, own.kept);
-            IF own.kept AND leasehold.is_freeze(the_note) THEN
+                NULL, NULL, own.durable);
+            IF own.durable AND leasehold.is_freeze(the_note) THEN
                 PERFORM leasehold.keep(the_session, the_claim);
             END IF;
         END IF;
@@ -291,6 +292,7 @@ CREATE OR REPLACE FUNCTION leasehold.enter(
 DECLARE
     at timestamptz;
     added leasehold.claims;
+    drawn bigint;
     -- Assigning a result is cheaper than PERFORM, which runs a query.
     unused text;
 BEGIN
@@ -298,17 +300,37 @@ BEGIN
     IF current_setting('lh.own', true) IS DISTINCT FROM 'yes' THEN
         unused := leasehold.ready();
     END IF;
-    -- Inlines leasehold.take for a row that stores no hold.
-    UPDATE leasehold.locks SET vacant = false, session = NULL
-        WHERE id = leasehold.lock_of(the_key) AND (vacant OR session IS NULL) AND how <> 'stay'
-            AND NOT EXISTS (SELECT FROM leasehold.claims WHERE key = the_key COLLATE "C");
-    IF FOUND THEN
-        -- Read the clock after locking, which may have blocked.
-        at := clock_timestamp();
+    -- Inlines leasehold.take for a row that stores no hold. If the row is vacant, a durable claim
+    -- takes it as in enter_durable.sql, which sole sessions and pooled clients cannot use.
+    UPDATE leasehold.locks l SET vacant = false, claim = the_claim, key = NULL,
+            session = CASE WHEN l.vacant AND s.durable THEN the_session END,
+            fence = CASE WHEN l.vacant AND s.durable THEN greatest(l.fence + 1,
+                (SELECT fence_base FROM leasehold.state) + nextval('leasehold.fences'))
+                ELSE l.fence END
+        FROM leasehold.sessions s
+        WHERE l.id = leasehold.lock_of(the_key) AND (l.vacant OR l.session IS NULL)
+            AND s.id = the_session AND NOT s.dead AND s.expires > clock_timestamp()
+            AND s.grants_from <= clock_timestamp() AND how <> 'stay'
+            AND NOT EXISTS (SELECT FROM leasehold.claims WHERE key = the_key COLLATE "C")
+        RETURNING CASE WHEN l.session IS NOT NULL THEN l.fence END INTO drawn;
+    -- Read the clock after locking, which may have blocked.
+    at := clock_timestamp();
+    IF drawn IS NOT NULL THEN
+        unused := leasehold.durable_inline();
+        INSERT INTO leasehold.kept_claims SELECT the_session, the_claim, the_key,
+                date_part('epoch', at) * 1000000, the_units, the_limit, the_note, at, drawn, at, true
+            FROM leasehold.kept_sessions WHERE id = the_session FOR KEY SHARE;
+        IF FOUND THEN
+            held := drawn;
+            outcome := 'held';
+            RETURN;
+        END IF;
+    ELSIF FOUND THEN
         INSERT INTO leasehold.claims AS c SELECT
                 the_session, the_claim, the_key, extract(epoch FROM at) * 1000000, the_units,
                 the_limit, the_note, at,
-                (SELECT fence_base + nextval('leasehold.fences') FROM leasehold.state), at, s.kept
+                (SELECT fence_base + nextval('leasehold.fences') FROM leasehold.state), at,
+                s.durable
             FROM leasehold.sessions s
             WHERE s.id = the_session AND NOT s.dead AND s.expires > at AND s.grants_from <= at
                 AND NOT EXISTS (SELECT FROM leasehold.claims WHERE key = the_key COLLATE "C")
@@ -316,7 +338,7 @@ BEGIN
         IF FOUND THEN
             IF added.kept THEN
                 -- Inlines leasehold.keep for a claim that has no copy yet.
-                unused := leasehold.durable();
+                unused := leasehold.durable_inline();
                 INSERT INTO leasehold.kept_claims SELECT added.* FROM leasehold.kept_sessions
                     WHERE id = the_session FOR KEY SHARE;
             END IF;
@@ -448,6 +470,8 @@ CREATE OR REPLACE FUNCTION leasehold.leave(the_session uuid, the_claim uuid, the
 RETURNS text
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
+    is_own boolean;
+    is_empty boolean;
     held boolean;
     lasting boolean;
     is_freeze boolean;
@@ -461,7 +485,25 @@ BEGIN
     IF current_setting('lh.own', true) IS DISTINCT FROM 'yes' THEN
         unused := leasehold.ready();
     END IF;
-    unused := leasehold.take(leasehold.lock_of(the_key));
+    -- Inlines leasehold.take for a row that stores no hold. If it stores this claim's durable hold,
+    -- this releases it like leave_durable.sql, which sole sessions and pooled clients cannot use.
+    UPDATE leasehold.locks SET session = CASE WHEN NOT vacant THEN session END, vacant =
+            (NOT vacant AND key IS NULL AND session = the_session AND claim = the_claim) IS TRUE
+        WHERE id = leasehold.lock_of(the_key) RETURNING vacant, session IS NULL INTO is_own, is_empty;
+    IF is_own THEN
+        DELETE FROM leasehold.kept_claims k USING leasehold.sessions s
+            WHERE k.session = the_session AND k.id = the_claim AND k.key = the_key COLLATE "C"
+                AND s.id = the_session AND NOT s.dead AND s.expires > clock_timestamp()
+                AND EXISTS (SELECT FROM leasehold.kept_sessions WHERE id = the_session FOR KEY SHARE);
+        IF FOUND THEN
+            unused := leasehold.durable_inline();
+            RETURN 'released';
+        END IF;
+        UPDATE leasehold.locks SET vacant = false WHERE id = leasehold.lock_of(the_key);
+    END IF;
+    IF is_empty IS NOT TRUE THEN
+        unused := leasehold.take(leasehold.lock_of(the_key));
+    END IF;
     -- `|| ''`, as in leasehold.must_wait.
     DELETE FROM leasehold.claims c
         WHERE c.session = the_session AND c.id = the_claim AND c.key || '' = the_key COLLATE "C"
@@ -480,7 +522,7 @@ BEGIN
     END IF;
     IF lasting AND (held OR is_freeze) THEN
         -- Inlines leasehold.keep for a deleted claim.
-        unused := leasehold.durable();
+        unused := leasehold.durable_inline();
         DELETE FROM leasehold.kept_claims WHERE session = the_session AND id = the_claim
             AND EXISTS (SELECT FROM leasehold.kept_sessions WHERE id = the_session FOR KEY SHARE);
     ELSIF lasting THEN
@@ -490,7 +532,7 @@ BEGIN
     END IF;
     IF wanted THEN
         PERFORM leasehold.settle(the_key, NULL);
-    ELSIF NOT lasting THEN
+    ELSE
         UPDATE leasehold.locks SET vacant = true, fence =
             (SELECT fence_base + nextval('leasehold.fences') FROM leasehold.state)
             WHERE id = leasehold.lock_of(the_key) AND NOT EXISTS

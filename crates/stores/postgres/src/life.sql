@@ -4,7 +4,7 @@
 -- UNLOGGED tables. The next life starts with a quarantine as long as the longest lease that may
 -- have been lost, during which nothing new is granted and sessions restore their holds
 -- (leasehold.reclaim). Leases over a minute would make the quarantine too long, so their sessions
--- are durable (`kept`): they and their holds are also written to disk.
+-- are durable: they and their holds are also written to disk.
 --
 -- A promoted standby may lack durable holds too, and even the longest TTL. Its quarantine therefore
 -- has a minimum length, in which durable sessions also restore their holds.
@@ -134,6 +134,14 @@ BEGIN
     END IF;
 END $$;
 
+-- leasehold.durable for the fast paths. The planner inlines it, which saves two PL/pgSQL calls on a
+-- server without synchronous standbys.
+CREATE OR REPLACE FUNCTION leasehold.durable_inline() RETURNS text
+LANGUAGE sql VOLATILE AS $$
+    SELECT CASE WHEN current_setting('synchronous_standby_names') = ''
+        THEN set_config('synchronous_commit', 'on', true) ELSE leasehold.durable()::text END
+$$;
+
 -- Checks and configures a transaction before it reads a queue. Internal functions like this one
 -- inherit search_path from their caller, because setting it would cost more than their own work.
 CREATE OR REPLACE FUNCTION leasehold.ready() RETURNS void
@@ -242,7 +250,7 @@ BEGIN
         -- The table is new or was emptied. If no token was ever drawn, there was never a hold.
         -- Otherwise there may be holds of up to a minute.
         INSERT INTO leasehold.state (version, fence_base, longest)
-            SELECT 7, 0, CASE WHEN is_called THEN interval '1 minute' ELSE interval '0' END
+            SELECT 8, 0, CASE WHEN is_called THEN interval '1 minute' ELSE interval '0' END
             FROM leasehold.fences ON CONFLICT (one) DO NOTHING;
         PERFORM leasehold.raise_fences();
         SELECT longest INTO pause FROM leasehold.state FOR UPDATE;
@@ -286,7 +294,7 @@ BEGIN
             WHERE NOT EXISTS (SELECT FROM leasehold.kept_claims c
                 WHERE c.session = s.id AND leasehold.is_freeze(c.note));
     END IF;
-    INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, kept)
+    INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, durable)
         SELECT id, owner, channel, ttl, expires, from_then, true FROM leasehold.kept_sessions;
     INSERT INTO leasehold.claims SELECT * FROM leasehold.kept_claims;
     -- Vacant rows let the first claims take the fast path (enter.sql).
@@ -315,14 +323,19 @@ BEGIN
         END IF;
         PERFORM leasehold.begin_life();
     END LOOP;
-    IF alone.session IS NOT NULL THEN
+    IF alone.session IS NULL THEN
+        RETURN;
+    ELSIF alone.key IS NULL THEN
+        INSERT INTO leasehold.claims
+            SELECT * FROM leasehold.kept_claims WHERE session = alone.session AND id = alone.claim;
+    ELSE
         -- Drop a hold whose session is gone, because nothing would remove it from the queue.
         INSERT INTO leasehold.claims SELECT
             alone.session, alone.claim, alone.key, extract(epoch FROM alone.since) * 1000000,
             alone.units, alone.key_limit, alone.note, alone.since, alone.fence, alone.since, false
             WHERE EXISTS (SELECT FROM leasehold.sessions WHERE id = alone.session);
-        UPDATE leasehold.locks SET session = NULL WHERE id = the_lock;
     END IF;
+    UPDATE leasehold.locks SET session = NULL WHERE id = the_lock;
 END $$;
 
 -- Whether a claim's note marks it as a freeze (Party::FREEZE_NOTE). No process would queue a freeze
@@ -417,12 +430,12 @@ DECLARE
     span interval := the_ttl * interval '1 microsecond';
 BEGIN
     WITH added AS (
-        INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, kept)
+        INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, durable)
         SELECT the_session, the_owner, the_channel, span, clock_timestamp() + span, grants_from,
             lasting
         FROM leasehold.life RETURNING *
     )
-    INSERT INTO leasehold.kept_sessions SELECT * FROM added WHERE kept;
+    INSERT INTO leasehold.kept_sessions SELECT * FROM added WHERE durable;
 END $$;
 
 -- Opens a session. `lasting` makes it durable. Returns whether a crash would lose it.
@@ -448,7 +461,7 @@ BEGIN
         UPDATE leasehold.state SET longest = '0' WHERE longest > '0'
             AND leasehold.life_grants_from() <= clock_timestamp()
             AND NOT EXISTS (SELECT FROM leasehold.sessions
-                WHERE NOT kept AND expires > clock_timestamp());
+                WHERE NOT durable AND expires > clock_timestamp());
     END IF;
     lasting := lasting OR span > interval '1 minute';
     IF NOT lasting THEN
@@ -553,7 +566,8 @@ BEGIN
         RAISE EXCEPTION USING ERRCODE = '55000', MESSAGE = 'the quarantine has just ended';
     END IF;
     WITH restored AS (
-        UPDATE leasehold.sessions SET kept = true WHERE id = the_session AND NOT kept RETURNING *
+        UPDATE leasehold.sessions SET durable = true WHERE id = the_session AND NOT durable
+        RETURNING *
     )
     INSERT INTO leasehold.kept_sessions SELECT * FROM restored;
     WITH restored AS (
@@ -583,7 +597,7 @@ BEGIN
     UPDATE leasehold.sessions
         SET expires = clock_timestamp() + ttl, channel = coalesce(the_channel, channel)
         WHERE id = the_session AND NOT dead AND expires > clock_timestamp()
-        RETURNING expires, kept INTO until, lasting;
+        RETURNING expires, durable INTO until, lasting;
     alive := FOUND;
     IF lasting THEN
         PERFORM leasehold.durable();
@@ -601,12 +615,15 @@ BEGIN
                 WHERE c.session = the_session AND c.id = r.id OFFSET 0)
             AND NOT EXISTS (SELECT FROM leasehold.locks l
                 WHERE l.id = leasehold.lock_of(r.key) AND NOT l.vacant
-                    AND l.session = the_session AND l.claim = r.id OFFSET 0)
+                    AND l.session = the_session AND l.claim = r.id
+                    AND (l.key IS NOT NULL OR EXISTS (SELECT FROM leasehold.kept_claims k
+                        WHERE k.session = the_session AND k.id = r.id OFFSET 0))
+                OFFSET 0)
         ORDER BY r.at);
 END $$;
 
--- Closes a session. Returns true if it still has claims, which are then dead and must be removed by
--- leasehold.clear.
+-- Closes a session. Returns true if it still has claims in a queue, which are then dead and must be
+-- removed by leasehold.clear. Its holds in lock rows have no waiters, and leasehold.take drops them.
 CREATE OR REPLACE FUNCTION leasehold.close(the_session uuid) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 BEGIN

@@ -1,4 +1,5 @@
 -- Sets the lease of a durable waiter to $3 microseconds. A session with a hold is only extended.
+-- Its holds may be in a queue or in a lock row, but each has a copy in kept_claims.
 --
 -- The snapshot may miss a concurrent grant, but the client renews the session before using a grant.
 -- If that renewal comes first, `expires` differs from the snapshot, and nothing changes.
@@ -10,14 +11,14 @@ WITH changed AS (
     FROM (SELECT pg_catalog.now() OPERATOR(pg_catalog.+)
             ($3 OPERATOR(pg_catalog.*) interval '1 microsecond') AS until
         FROM leasehold.ready()) short
-    WHERE s.id OPERATOR(pg_catalog.=) $1 AND s.kept AND NOT s.dead
+    WHERE s.id OPERATOR(pg_catalog.=) $1 AND s.durable AND NOT s.dead
         AND s.expires OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp()
         AND s.expires OPERATOR(pg_catalog.=)
             (SELECT expires FROM leasehold.sessions WHERE id OPERATOR(pg_catalog.=) $1)
         AND EXISTS (SELECT FROM leasehold.claims WHERE session OPERATOR(pg_catalog.=) $1
             AND id OPERATOR(pg_catalog.=) $2 AND fence IS NULL)
         AND (s.expires OPERATOR(pg_catalog.<) short.until
-            OR NOT EXISTS (SELECT FROM leasehold.claims
+            OR NOT EXISTS (SELECT FROM leasehold.kept_claims
                 WHERE session OPERATOR(pg_catalog.=) $1 AND fence IS NOT NULL))
     RETURNING s.expires
 ), copied AS (

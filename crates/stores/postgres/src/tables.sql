@@ -1,4 +1,4 @@
--- The tables and functions for version 7. Safe to run again: existing rows and privileges are kept.
+-- The tables and functions for version 8. Safe to run again: existing rows and privileges are kept.
 --
 -- Run this in the database from the store URL, as the role that will own the tables and functions.
 -- Then grant these privileges to each role that uses locks:
@@ -20,7 +20,7 @@ BEGIN
     END IF;
     -- These functions do not work with tables from another version.
     IF to_regclass('leasehold.state') IS NOT NULL THEN
-        PERFORM FROM leasehold.state WHERE version <> 7;
+        PERFORM FROM leasehold.state WHERE version <> 8;
         IF FOUND THEN
             RAISE EXCEPTION 'the tables in the schema leasehold are of another version';
         END IF;
@@ -77,8 +77,10 @@ CREATE UNLOGGED TABLE IF NOT EXISTS leasehold.life_began (
 CREATE SEQUENCE IF NOT EXISTS leasehold.fences AS bigint INCREMENT BY 8 CACHE 1 NO CYCLE;
 
 -- `expires` has no index, so that a renewal is a heap-only update and needs no vacuum.
--- `grants_from` is copied from `life`. `kept` marks a durable session. A dead row with a `ttl` of 0
--- is a tombstone, which stops a late request from starting a session with this id.
+-- `grants_from` is copied from `life`. A dead row with a `ttl` of 0 is a tombstone, which stops a
+-- late request from starting a session with this id.
+--
+-- Do not rename `durable` to `kept`, its name before version 8 (upgrade.sql).
 CREATE UNLOGGED TABLE IF NOT EXISTS leasehold.sessions (
     id uuid PRIMARY KEY,
     owner text NOT NULL,
@@ -87,7 +89,7 @@ CREATE UNLOGGED TABLE IF NOT EXISTS leasehold.sessions (
     expires timestamptz NOT NULL,
     dead boolean NOT NULL DEFAULT false,
     grants_from timestamptz NOT NULL DEFAULT '-infinity',
-    kept boolean NOT NULL DEFAULT false
+    durable boolean NOT NULL DEFAULT false
 ) WITH (
     fillfactor = 50,
     autovacuum_vacuum_scale_factor = 0.0, autovacuum_vacuum_threshold = 500,
@@ -129,7 +131,14 @@ CREATE UNIQUE INDEX IF NOT EXISTS claims_line ON leasehold.claims (key, ticket);
 
 -- Logged copies of the durable sessions, their holds and queued freezes, which must survive a crash.
 CREATE TABLE IF NOT EXISTS leasehold.kept_sessions (
-    LIKE leasehold.sessions, PRIMARY KEY (id)
+    id uuid PRIMARY KEY,
+    owner text NOT NULL,
+    channel text NOT NULL,
+    ttl interval NOT NULL,
+    expires timestamptz NOT NULL,
+    dead boolean NOT NULL,
+    grants_from timestamptz NOT NULL,
+    kept boolean NOT NULL
 ) WITH (fillfactor = 50);
 CREATE TABLE IF NOT EXISTS leasehold.kept_claims (
     LIKE leasehold.claims, PRIMARY KEY (session, id),
@@ -169,6 +178,10 @@ CREATE INDEX IF NOT EXISTS records_sweep ON leasehold.records (sweep_at);
 -- batches.sql). Every other operation calls leasehold.take, which moves that hold into the queue
 -- and clears `vacant`. A row stores a hold if it has a session and is not vacant. `fence` is at
 -- least the last token.
+--
+-- For a durable hold, `key` is NULL, and `session` and `claim` point to its copy in kept_claims. The
+-- hold has ended if that copy is gone. A statement that finds a hold by `key` therefore cannot
+-- release a durable one and leave its copy behind.
 CREATE UNLOGGED TABLE IF NOT EXISTS leasehold.locks (
     id integer PRIMARY KEY,
     vacant boolean NOT NULL DEFAULT false,
@@ -187,4 +200,7 @@ CREATE OR REPLACE VIEW leasehold.lines AS
     SELECT session, id, key, ticket, units, key_limit, note, entered, fence, granted, kept
         FROM leasehold.claims
     UNION ALL SELECT session, claim, key, 0, units, key_limit, note, since, fence, since, false
-        FROM leasehold.locks WHERE session IS NOT NULL AND NOT vacant;
+        FROM leasehold.locks WHERE session IS NOT NULL AND NOT vacant AND key IS NOT NULL
+    UNION ALL SELECT k.* FROM leasehold.locks l, LATERAL (
+            SELECT * FROM leasehold.kept_claims WHERE session = l.session AND id = l.claim OFFSET 0
+        ) k WHERE l.session IS NOT NULL AND NOT l.vacant AND l.key IS NULL;

@@ -1,8 +1,8 @@
 -- The first step of an upgrade, which alters older tables to match the files that follow. carry.sql
 -- is the last step, and all steps run in one transaction.
 --
--- Releases have used versions 3, 1 and 6, in that order. Numbers up to 7 are taken. Version 7 has
--- the same tables as 6, so running this again only repairs the functions.
+-- Releases have used versions 3, 1 and 6, in that order. Numbers up to 8 are taken, and
+-- version 7 has the same tables as 6. Running this again only repairs the functions.
 DO $$
 DECLARE
     older integer;
@@ -19,7 +19,7 @@ BEGIN
             WHEN to_regclass('leasehold.life_began') IS NULL THEN 1 ELSE 6 END;
     END IF;
     -- tables.sql rejects any other version.
-    IF older NOT IN (3, 1, 6, 7) THEN
+    IF older NOT IN (3, 1, 6, 7, 8) THEN
         RETURN;
     END IF;
     -- An older snapshot would miss holds granted while waiting for the table locks.
@@ -42,7 +42,7 @@ BEGIN
         ALTER TABLE leasehold.state ADD IF NOT EXISTS longest interval NOT NULL DEFAULT '0';
         ALTER TABLE leasehold.sessions SET UNLOGGED,
             ADD IF NOT EXISTS grants_from timestamptz NOT NULL DEFAULT '-infinity',
-            ADD IF NOT EXISTS kept boolean NOT NULL DEFAULT false;
+            ADD IF NOT EXISTS durable boolean NOT NULL DEFAULT false;
         ALTER TABLE leasehold.claims SET UNLOGGED,
             ADD IF NOT EXISTS kept boolean NOT NULL DEFAULT false;
         -- A version 3 function that is waiting for these tables resumes after the commit. It
@@ -64,6 +64,14 @@ BEGIN
         ALTER TABLE leasehold.state
             ADD IF NOT EXISTS began timestamptz, ADD IF NOT EXISTS server text;
     END IF;
+    -- A connected client of version 6 or 7 has a statement that shortens a waiter's session unless it
+    -- has a hold in the queue. It would miss a durable hold in a lock row, and end it early. The new
+    -- name makes that statement fail, while such a client can still renew, write records and release.
+    IF EXISTS (SELECT FROM pg_attribute
+        WHERE attrelid = to_regclass('leasehold.sessions') AND attname = 'kept')
+    THEN
+        ALTER TABLE leasehold.sessions RENAME kept TO durable;
+    END IF;
     DROP FUNCTION IF EXISTS leasehold.renew(uuid, uuid[]),
         leasehold.enter_each(uuid[], uuid[], text[], bigint[], bigint[], text[]),
         leasehold.leave_each(uuid[], uuid[], text[]);
@@ -76,5 +84,5 @@ BEGIN
     -- These functions keep their privileges, and carry.sql sets them for the others.
     PERFORM set_config('lh.functions',
         ARRAY(SELECT oid FROM pg_proc WHERE pronamespace = 'leasehold'::regnamespace)::text, true);
-    UPDATE leasehold.state SET version = 7 WHERE version <> 7;
+    UPDATE leasehold.state SET version = 8 WHERE version <> 8;
 END $$;

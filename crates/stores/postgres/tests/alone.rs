@@ -5,7 +5,7 @@ use leasehold::ErrorKind;
 
 use super::*;
 
-/// With a longer TTL, each hold is on the disk, and so never alone.
+/// With a longer TTL, each hold is durable (`durable.rs`).
 const BRIEFLY: Duration = Duration::from_mins(1);
 
 /// The statements of the store on a connection that waits for locks as long as necessary.
@@ -196,17 +196,6 @@ async fn a_session_that_ended_neither_has_nor_gets_such_a_hold() {
         }
         other.leave(&taken).await;
     }
-}
-
-/// Nobody puts such a hold back after a crash.
-#[tokio::test]
-async fn a_hold_with_a_long_ttl_is_on_the_disk_and_never_alone() {
-    let server = Server::start();
-    let _brief = vacant(&server).await;
-    let long = Node::new(&server.url()).await;
-    long.acquire(&claim("k")).await;
-    assert_eq!(alone(&server), "0");
-    assert_eq!(server.psql("SELECT count(*) FROM leasehold.kept_claims"), "1");
 }
 
 /// Any step of another client may move the hold. A renewal at that moment must not miss it in both

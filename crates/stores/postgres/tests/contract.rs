@@ -53,8 +53,8 @@ impl Service for PostgresService {
         let ended = self.server.psql(&format!(
             "WITH ended AS (DELETE FROM leasehold.claims WHERE key = '{key}' \
                  AND fence IS NOT NULL RETURNING 1), \
-             alone AS (UPDATE leasehold.locks SET session = NULL WHERE key = '{key}' \
-                 AND session IS NOT NULL AND NOT vacant RETURNING 1) \
+             alone AS (UPDATE leasehold.locks SET session = NULL WHERE NOT vacant AND (session, claim) \
+                 IN (SELECT session, id FROM leasehold.lines WHERE key = '{key}') RETURNING 1) \
              SELECT (SELECT count(*) FROM ended) + (SELECT count(*) FROM alone)"
         ));
         assert_eq!(ended, "1", "one holder");

@@ -112,7 +112,7 @@ async fn every_call_is_one_round_trip() {
 async fn an_uncontended_lock_runs_few_statements() {
     const STATEMENTS: &str =
         "SELECT sum(calls) FROM pg_stat_statements WHERE userid = 'app'::regrole";
-    for (ttl, expected) in [(Duration::from_mins(1), 2), (TTL, 9)] {
+    for (ttl, expected) in [(Duration::from_mins(1), 2), (TTL, 3)] {
         let options = Server::options().config("shared_preload_libraries", "pg_stat_statements");
         let server = options.config("pg_stat_statements.track", "all").start();
         let node = Node::with_ttl(&server.url(), ttl).await;
@@ -276,7 +276,10 @@ async fn a_renewal_of_ten_thousand_names_the_lost() {
         futures::future::join_all(some.iter().map(|claim| node.acquire(claim))).await;
     }
     assert_eq!(node.try_renew(&roll).await.unwrap(), Renewed::Extended { lost: vec![] });
-    server.psql("DELETE FROM leasehold.claims WHERE key IN ('k77', 'k9999')");
+    server.psql(
+        "DELETE FROM leasehold.claims WHERE key IN ('k77', 'k9999'); \
+         DELETE FROM leasehold.kept_claims WHERE key IN ('k77', 'k9999')",
+    );
     let began = std::time::Instant::now();
     let renewed = node.try_renew(&roll).await.unwrap();
     println!("10,000 claims renewed in {:?}", began.elapsed());

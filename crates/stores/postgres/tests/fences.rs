@@ -29,7 +29,7 @@ async fn fences_grow_through_a_reset_of_everything_that_counts_them() {
         assert_eq!(node.leave(&held).await, Left::Released);
         let fence = node.acquire(&claim("k")).await.get();
         until(&server, BEHIND).await;
-        server.psql(&format!("DELETE FROM leasehold.claims; {damage}"));
+        server.psql(&format!("DELETE FROM leasehold.kept_claims; {damage}"));
         last = fence;
     }
     assert!(Node::new(&server.url()).await.acquire(&claim("k")).await.get() > last);

@@ -196,6 +196,10 @@ async fn a_locked_row_of_a_hold_delays_no_other_release() {
         join_all(all.iter().map(Asker::acquire)).await;
         let (blocked, free) = all.split_last().unwrap();
         let key = &blocked.1.key;
+        if table == "claims" {
+            // This moves the hold into the queue.
+            node.store.inspect(key).await.unwrap();
+        }
         let block = format!("BEGIN; SELECT FROM leasehold.{table} WHERE key = '{key}' FOR UPDATE");
         slow.batch_execute(&block).await.unwrap();
         let others = async {
@@ -281,7 +285,7 @@ async fn a_renewal_overtakes_the_backlog_of_group_commits() {
         }
     };
     join_all(claims.iter().map(&acquire)).await;
-    let later = "SELECT count(*) > 0 FROM leasehold.claims, leasehold.sessions \
+    let later = "SELECT count(*) > 0 FROM leasehold.lines, leasehold.sessions \
                  WHERE granted > expires - ttl";
     assert_eq!(server.psql(later), "t");
 }

@@ -70,7 +70,7 @@ async fn a_blocked_key_delays_no_detached_claim_of_another_key() {
     let meanwhile = async {
         let fence: String = other.query_one(&second, &[]).await.expect("no wait").get(0);
         let age = format!(
-            "SELECT extract(epoch FROM max(granted)) * 1e6 - {fence} < 1e6 * 30 FROM leasehold.claims"
+            "SELECT extract(epoch FROM max(granted)) * 1e6 - {fence} < 1e6 * 30 FROM leasehold.lines"
         );
         assert_eq!(server.psql(&age), "t", "the fence follows the clock");
         commit(&slow).await;

@@ -11,6 +11,7 @@ mod cost;
 mod cures;
 mod demotion;
 mod doorbell;
+mod durable;
 mod examine;
 mod failover;
 mod fences;

@@ -153,7 +153,7 @@ async fn holds_records_and_fences_go_on_after_an_upgrade() {
         let expiry = "SELECT expires FROM leasehold.sessions WHERE owner = 'old'";
         let (before, deadline) = (server.psql(records), server.psql(expiry));
         let node = Node::new(&server.url()).await;
-        assert_eq!((server.psql(VERSION), server.psql(SHAPE)), ("7".to_owned(), fresh.clone()));
+        assert_eq!((server.psql(VERSION), server.psql(SHAPE)), ("8".to_owned(), fresh.clone()));
         let after = server.psql(records);
         // A new session sweeps expired records, so only those of jobs are certain to stay.
         let jobs: Vec<_> = before.lines().filter(|row| row.starts_with("job/")).collect();
@@ -169,6 +169,36 @@ async fn holds_records_and_fences_go_on_after_an_upgrade() {
         }
         old.is_carried_over(&node).await;
     }
+}
+
+/// These two statements of 0.2.4 do not know that a lock row may store a durable hold. The first
+/// would shorten its lease. The second, which is still in use, must not leave its copy on disk.
+#[tokio::test]
+async fn a_connected_old_client_harms_no_hold_in_a_lock_row() {
+    let server = Server::start();
+    let old = SIXTH.with_hold(&server).await;
+    let (shorten, leave) =
+        (include_str!("upgrade/shorten-0.2.4.sql"), include_str!("../src/leave.sql"));
+    let prepare = format!(
+        "PREPARE shorten(uuid, uuid, bigint) AS {shorten}; PREPARE leave(uuid, uuid, text) AS {leave}"
+    );
+    old.connection.batch_execute(&prepare).await.unwrap();
+    let (session, held, waiting) = (claim("session").id.to_hex(), claim("other"), claim("k"));
+    server.psql(&format!("SELECT leasehold.open('{session}', 600000000, '', '', true)"));
+    server.psql(&SIXTH.enter(&SessionId::new(&session), &waiting));
+    let shorten = format!("EXECUTE shorten('{session}', '{}', 300000000)", waiting.id.to_hex());
+    assert!(old.connection.query_one(&shorten, &[]).await.unwrap().get::<_, bool>(0));
+
+    Node::new(&server.url()).await;
+    let enter = SIXTH.enter(&SessionId::new(&session), &held);
+    old.connection.batch_execute(&enter).await.unwrap();
+    let in_row = "SELECT count(*) FROM leasehold.locks WHERE session IS NOT NULL AND NOT vacant";
+    assert_eq!(server.psql(in_row), "1");
+    let error = old.connection.batch_execute(&shorten).await.expect_err("it is rejected");
+    assert_eq!(error.code(), Some(&SqlState::UNDEFINED_COLUMN), "{error:?}");
+    let leave = format!("EXECUTE leave('{session}', '{}', 'other')", held.id.to_hex());
+    assert_eq!(old.connection.query_one(&leave, &[]).await.unwrap().get::<_, &str>(0), "released");
+    assert_eq!(server.psql("SELECT count(*) FROM leasehold.kept_claims WHERE key = 'other'"), "0");
 }
 
 /// A release tries this if `state` was emptied, or if it read the version just before the upgrade.
@@ -194,7 +224,8 @@ async fn old_functions_are_replaced_whatever_the_version_row_says() {
     let server = Server::start();
     Node::new(&server.url()).await;
     let fresh = server.psql(SHAPE);
-    for change in ["UPDATE leasehold.state SET version = 7", "DELETE FROM leasehold.state"] {
+    let set = [7, 8].map(|version| format!("UPDATE leasehold.state SET version = {version}"));
+    for change in [&set[0], &set[1], "DELETE FROM leasehold.state"] {
         for by_script in [false, true] {
             SIXTH.restore(&server).await;
             server.psql(change);
@@ -203,7 +234,7 @@ async fn old_functions_are_replaced_whatever_the_version_row_says() {
             } else {
                 Node::new(&server.url()).await;
             }
-            assert_eq!((server.psql(VERSION), server.psql(SHAPE)), ("7".to_owned(), fresh.clone()));
+            assert_eq!((server.psql(VERSION), server.psql(SHAPE)), ("8".to_owned(), fresh.clone()));
         }
     }
 }
@@ -419,7 +450,7 @@ async fn newer_tables_are_told_from_damaged_ones() {
     let server = Server::start();
     Node::new(&server.url()).await;
     for (change, says) in [
-        ("UPDATE leasehold.state SET version = 8", "than this leasehold supports"),
+        ("UPDATE leasehold.state SET version = 9", "than this leasehold supports"),
         ("UPDATE leasehold.state SET version = 0", "are corrupt"),
         ("UPDATE leasehold.state SET version = 5", "are corrupt"),
         ("ALTER TABLE leasehold.state RENAME fence_base TO other", "are corrupt"),

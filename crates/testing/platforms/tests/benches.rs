@@ -111,8 +111,8 @@ async fn sever(bench: &StoreBench, key: &Key) -> usize {
             let ending = format!(
                 "WITH ended AS (DELETE FROM {schema}.claims WHERE key = $1 \
                      AND fence IS NOT NULL RETURNING 1), \
-                 alone AS (UPDATE {schema}.locks SET session = NULL WHERE key = $1 \
-                     AND session IS NOT NULL AND NOT vacant RETURNING 1) \
+                 alone AS (UPDATE {schema}.locks SET session = NULL WHERE NOT vacant AND (session, claim) \
+                     IN (SELECT session, id FROM {schema}.lines WHERE key = $1) RETURNING 1) \
                  SELECT * FROM ended UNION ALL SELECT * FROM alone"
             );
             client.query(&ending, &[&key.as_str()]).await.expect("deletes").len()

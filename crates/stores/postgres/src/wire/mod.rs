@@ -49,7 +49,8 @@ use params::{Id, Param, in_micros};
 use responses::{Told, ToldLine, fence, get, micros};
 pub(super) use setup::POLL_INTERVAL;
 use statements::{
-    ENTER, ENTER_SOLE, ENTER_UNCONTENDED, FOLLOW, HAND_OVER, LEAVE, LEAVE_SOLE, LEAVE_UNCONTENDED,
+    ENTER, ENTER_DURABLE, ENTER_SOLE, ENTER_UNCONTENDED, FOLLOW, HAND_OVER, LEAVE, LEAVE_DURABLE,
+    LEAVE_SOLE, LEAVE_UNCONTENDED,
 };
 
 /// The longest lease that a crash can lose (`life.sql`).
@@ -58,12 +59,12 @@ const MAX_QUARANTINE: Duration = Duration::from_mins(1);
 /// Returns whether a session exists, and otherwise writes a tombstone under its id. A delayed
 /// `enter_sole` then fails, because the id is taken.
 ///
-/// `kept` means durable, which every session that `enter_sole` opens is.
+/// Every session that `enter_sole` opens is durable, and a tombstone is not.
 const DECIDE_SOLE: &str = "INSERT INTO leasehold.sessions AS s \
          (id, owner, channel, ttl, expires, dead) \
      SELECT $1, '', '', '0', pg_catalog.now() OPERATOR(pg_catalog.+) interval '1 day', true \
          FROM leasehold.ready() \
-     ON CONFLICT (id) DO UPDATE SET dead = s.dead RETURNING s.kept";
+     ON CONFLICT (id) DO UPDATE SET dead = s.dead RETURNING s.durable";
 
 /// How many lock timeouts to tolerate on an idle connection before opening another. On a busy
 /// machine, the blocking transaction may stall briefly.
@@ -240,8 +241,12 @@ impl Wire {
         }
         let was_in_use = self.waited.lock().as_ref().is_some_and(|(last, _)| *last == claim.key);
         let follows = was_in_use && limit == 1 && enter == Enter::Wait;
-        let fast = if follows { FOLLOW } else { ENTER_UNCONTENDED };
-        let sql = if self.holds.has(session) { fast } else { ENTER };
+        let sql = match (self.holds.has(session), follows) {
+            (true, true) => FOLLOW,
+            (true, false) => ENTER_UNCONTENDED,
+            (false, false) if enter != Enter::Stay => ENTER_DURABLE,
+            (false, _) => ENTER,
+        };
         let row = self.query_for_claim(claim, sql, &params).await?;
         let entered = Self::entered(&row)?;
         let mut waited = self.waited.lock();
@@ -306,8 +311,12 @@ impl Wire {
     pub(super) async fn leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
         let key = claim.key.as_str();
         let has_waited = self.waited.lock().as_ref().is_some_and(|(_, last)| *last == claim.id);
-        let fast = if has_waited { HAND_OVER } else { LEAVE_UNCONTENDED };
-        let sql = if self.holds.has(session) { fast } else { LEAVE };
+        let sql = match (self.holds.has(session), has_waited) {
+            (true, true) => HAND_OVER,
+            (true, false) => LEAVE_UNCONTENDED,
+            (false, true) => LEAVE,
+            (false, false) => LEAVE_DURABLE,
+        };
         let row = self.query_for_claim(claim, sql, &[&Id(session.0), &Id(claim.id), &key]).await?;
         left(&row)
     }

@@ -5,7 +5,7 @@
 
 use tokio_postgres::types::Type;
 
-/// The plain function calls, for durable holds (those written to disk), which have no fast path.
+/// The plain function calls.
 pub(super) const ENTER: &str =
     "SELECT pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text";
 pub(super) const LEAVE: &str = "SELECT leasehold.leave($1, $2, $3)";
@@ -13,6 +13,10 @@ pub(super) const LEAVE: &str = "SELECT leasehold.leave($1, $2, $3)";
 pub(super) const ENTER_UNCONTENDED: &str = "SELECT \
      pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text AS alone";
 pub(super) const LEAVE_UNCONTENDED: &str = "SELECT leasehold.leave($1, $2, $3) AS alone";
+/// The same for durable holds, which are written to disk.
+pub(super) const ENTER_DURABLE: &str = "SELECT \
+     pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text AS durable";
+pub(super) const LEAVE_DURABLE: &str = "SELECT leasehold.leave($1, $2, $3) AS durable";
 /// Variants for a recently contended key, where trying the fast path would be wasted.
 pub(super) const FOLLOW: &str = "SELECT coalesce(leasehold.follow($1, $2, $3, $6), \
      pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text)";
@@ -49,11 +53,13 @@ pub(super) fn of(schema: &str) -> Vec<StatementSpec> {
     let ends = [Type::BOOL_ARRAY, Type::BYTEA_ARRAY, Type::INT8_ARRAY];
     [
         (ENTER, ENTER, [&claim[..], &share].concat()),
+        (ENTER_DURABLE, include_str!("../enter_durable.sql"), [&claim[..], &share].concat()),
         (ENTER_UNCONTENDED, include_str!("../enter.sql"), [&claim[..], &share].concat()),
         (FOLLOW, FOLLOW, [&claim[..], &share].concat()),
         (HAND_OVER, HAND_OVER, claim.to_vec()),
         (AWAIT_TURN, AWAIT_TURN, claim.to_vec()),
         (LEAVE, LEAVE, claim.to_vec()),
+        (LEAVE_DURABLE, include_str!("../leave_durable.sql"), claim.to_vec()),
         (LEAVE_UNCONTENDED, include_str!("../leave.sql"), claim.to_vec()),
         (ENTER_SOLE, ENTER_SOLE, [&claim[..], &share, &terms].concat()),
         (LEAVE_SOLE, LEAVE_SOLE, claim.to_vec()),

@@ -15,9 +15,9 @@ use super::failure::{Failure, FailureExt as _};
 use super::roles::{COMMON_ROLE_SQL, EQUIVALENT_ROLES_SQL, named_owner};
 
 /// The table version that this build uses. Keep it in sync with the SQL files.
-const VERSION: i32 = 7;
+const VERSION: i32 = 8;
 /// The versions that upgrade.sql can upgrade.
-const EARLIER_VERSIONS: [i32; 3] = [3, 1, 6];
+const EARLIER_VERSIONS: [i32; 4] = [3, 1, 6, 7];
 
 /// How long an upgrade waits for a table lock. This is short because old clients queue behind the
 /// upgrade, but exceeds the second that the server needs to break a deadlock with one of them.
@@ -88,13 +88,12 @@ pub(super) async fn prepare(conn: &Connection, service: Option<&str>) -> Result<
 
 /// An SQL condition: this version's functions exist. A dump of individual tables omits them, and a
 /// subscriber gets its version from the publisher but keeps its own functions. Only this version
-/// has that parameter name (`functions.sql`).
+/// has `durable_inline`.
 fn has_current_functions_sql(schema: &str) -> String {
     format!(
         "to_regproc('{schema}.begin_life') IS NOT NULL \
              AND to_regproc('{schema}.await_turn') IS NOT NULL \
-             AND EXISTS (SELECT FROM pg_proc \
-                 WHERE oid = to_regproc('{schema}.condemn') AND proargnames = '{{suspect}}')"
+             AND to_regproc('{schema}.durable_inline') IS NOT NULL"
     )
 }
 
