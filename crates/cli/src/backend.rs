@@ -12,7 +12,7 @@ use leasehold::{
 };
 use leasehold_operations::json::{History, Incidents, Pause};
 use leasehold_operations::{Ended, process_environment};
-use leasehold_remote::{HoldStatus, JobList, Remote, Retry};
+use leasehold_remote::{HoldStatus, JobList, Remote, RemoteOptions, Retry};
 use leasehold_store::error::QuarantineLeft;
 use leasehold_system::process::{USER_VARIABLES, user_id};
 
@@ -48,8 +48,8 @@ impl Backend {
         // name.
         let template = set(Client::builder().url("memory:").ttl(settings.ttl.value)).build();
         let is_timing_valid = template.is_ok();
-        let remote = Remote::new(&settings.store.value, settings.provider().as_ref(), template);
-        remote
+        let (url, provider) = (&settings.store.value, settings.provider());
+        Remote::new(url, provider.as_ref(), template, RemoteOptions::default())
             .map(Self::Gateway)
             .map_err(|error| settings.with_store_origin_if(is_timing_valid, error))
     }
@@ -72,13 +72,12 @@ impl Backend {
     /// Gives up all places in queues, and any hold that was granted at the last moment. If that is
     /// not confirmed, they expire after their TTL.
     pub(crate) async fn close(self) {
-        match self {
-            Self::Store(client) => {
-                if let Err(error) = client.close().await {
-                    tracing::debug!(%error, "the session was not closed, and will expire after its TTL");
-                }
-            }
+        let closed = match self {
+            Self::Store(client) => client.close().await,
             Self::Gateway(remote) => remote.close().await,
+        };
+        if let Err(error) = closed {
+            tracing::debug!(%error, "the session was not closed, and will expire after its TTL");
         }
     }
 

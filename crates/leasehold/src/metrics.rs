@@ -274,6 +274,24 @@ impl DetachedMetrics {
         }
     }
 
+    /// Counts a caller as waiting until the result is ended or dropped.
+    #[must_use]
+    pub fn wait(&self, key: &Key) -> DetachedWait {
+        DetachedWait(WaitMetrics::begin(&self.0, key))
+    }
+
+    /// Records a new leader's term.
+    pub fn leads(&self, key: &Key, term: Fence) {
+        leads(&self.0, key, term);
+    }
+
+    /// Counts a gateway's decision about permits. `is_allowed` is `None` after an error.
+    pub fn decided(&self, key: &Key, permits: u32, is_allowed: Option<bool>) {
+        let decision = is_allowed.map_or("failed", |it| if it { "allowed" } else { "refused" });
+        counter!("leasehold_permits_total", "key" => self.0.of(key), "decision" => decision)
+            .increment(u64::from(permits));
+    }
+
     /// Counts a finished job run. `ok` is `None` if it was abandoned.
     pub fn ran(&self, key: &Key, ok: Option<bool>) {
         ran(&self.0, key, ok);
@@ -303,6 +321,22 @@ impl DetachedMetrics {
     /// Records how late the process woke up for renewals scheduled at `due`.
     pub fn woke(&self, due: Moment) {
         renewing(due);
+    }
+}
+
+/// A wait for a detached lock. Dropping it counts the wait as given up.
+#[derive(Debug)]
+#[doc(hidden)]
+pub struct DetachedWait(WaitMetrics);
+
+impl DetachedWait {
+    /// Counts the outcome. `is_granted` is `None` after an error.
+    pub fn end(self, is_granted: Option<bool>) {
+        self.0.end(match is_granted {
+            Some(true) => WaitOutcome::Granted,
+            Some(false) => WaitOutcome::Refused,
+            None => WaitOutcome::Failed,
+        });
     }
 }
 

@@ -14,7 +14,7 @@ use leasehold_store::url::{Member, StoreUrl, Tls, encode_path, invalid};
 use parking_lot::Mutex;
 use rustls::ClientConfig;
 
-pub(crate) const TOKEN_VARIABLE: &str = "LEASEHOLD_ACCESS_TOKEN";
+const TOKEN_VARIABLE: &str = "LEASEHOLD_ACCESS_TOKEN";
 const OPTIONS: [&str; 4] = ["ca", "cert", "key", "credentials_file"];
 
 #[derive(Debug)]
@@ -47,6 +47,12 @@ impl Address {
             Err(failure) => last.clone().ok_or(failure),
         }
     }
+}
+
+/// Whether `url` names gateways instead of a store.
+#[must_use]
+pub fn is_gateway_address(url: &str) -> bool {
+    ["http://", "https://"].iter().any(|scheme| url.starts_with(scheme))
 }
 
 /// Parses `https://A,B/PREFIX?OPTIONS`, or a comma-separated list of such URLs. A URL without

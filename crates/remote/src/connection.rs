@@ -1,20 +1,24 @@
-//! One HTTP request on its own connection.
+//! One HTTP/1.1 connection to a gateway, possibly through a proxy and with TLS.
 //!
-//! Connections are not reused. Closing one cancels its request at the gateway, and a failure to
-//! connect proves that the request had no effect. Redirects are never followed.
+//! A connection has no background task: the request that uses it also drives it. Dropping it
+//! therefore cancels that request at the gateway. Redirects are never followed.
 
 use std::error::Error as StdError;
+use std::fmt;
+use std::path::PathBuf;
 use std::sync::Arc;
 
+use futures::future::{BoxFuture, Fuse, FusedFuture as _, FutureExt as _};
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::{Bytes, Incoming};
-use hyper::client::conn::http1;
+use hyper::client::conn::http1::{self, SendRequest};
 use hyper::header::{self, HeaderValue};
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::client::proxy::matcher::Intercept;
 use hyper_util::rt::TokioIo;
 use leasehold::ErrorKind;
-use leasehold_store::dial::{Stream, dial};
+use leasehold_operations::{default_token_file, process_environment};
+use leasehold_store::dial::{Stream, dial, dial_with_ends};
 use leasehold_store::failure::Failure;
 use leasehold_store::tls::{self, Tls};
 use leasehold_store::url::{Member, without_zone};
@@ -27,20 +31,29 @@ use crate::address::Address;
 type BoxError = Box<dyn StdError + Send + Sync>;
 
 const USER_AGENT: &str = concat!("leasehold/", env!("CARGO_PKG_VERSION"));
-const MAX_RESPONSE_BYTES: usize = 256 << 20;
+pub(crate) const MAX_RESPONSE_BYTES: usize = 256 << 20;
+const NO_RESPONSE: &str = "the connection ended without a response";
 
-/// A connection to a gateway, on which nothing has been sent yet.
-pub(crate) struct Connection<'a> {
-    address: &'a Address,
-    stream: Box<dyn Stream>,
+pub(crate) struct Connection {
+    sender: SendRequest<String>,
+    driver: Fuse<BoxFuture<'static, hyper::Result<()>>>,
+    /// Where a local gateway at the other end keeps the token that it generated.
+    token_file: Option<PathBuf>,
 }
 
-impl<'a> Connection<'a> {
-    pub(crate) async fn open(address: &'a Address) -> Result<Self, Failure> {
+impl fmt::Debug for Connection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Connection").finish_non_exhaustive()
+    }
+}
+
+impl Connection {
+    /// Connects without sending a request, so a failure has no effect on the store.
+    pub(crate) async fn open(address: &Address) -> Result<Self, Failure> {
         let Address { server, tls, proxy, .. } = address;
-        let mut stream = match proxy {
-            Some(proxy) => dial_proxy(proxy).await?,
-            None => dial(&server.host, server.port, None).await?,
+        let (mut stream, ends) = match proxy {
+            Some(proxy) => (dial_proxy(proxy).await?, None),
+            None => dial_with_ends(&server.host, server.port, None).await?,
         };
         if let Some(tls) = tls {
             if let Some(proxy) = proxy {
@@ -48,17 +61,46 @@ impl<'a> Connection<'a> {
             }
             stream = secure(stream, &server.host, address.tls_config(tls)?).await?;
         }
-        Ok(Self { address, stream })
+        // The peer's address selects the file, because another user may be listening on another
+        // address of the same host name.
+        let token_file = ends.and_then(|(_, peer)| default_token_file(peer, &process_environment));
+        let connection = Self::over(stream).await.map_err(|error| failed(NO_RESPONSE, error))?;
+        Ok(Self { token_file, ..connection })
     }
 
-    /// Sends a POST if there is a `body`, and otherwise a GET.
+    async fn over(stream: Box<dyn Stream>) -> Result<Self, BoxError> {
+        let (sender, driver) = http1::handshake(TokioIo::new(stream)).await?;
+        Ok(Self { sender, driver: driver.with_upgrades().boxed().fuse(), token_file: None })
+    }
+
+    /// Whether the last exchange has finished, and the other end has not closed the connection.
+    pub(crate) fn is_reusable(&mut self) -> bool {
+        (&mut self.driver).now_or_never();
+        !self.driver.is_terminated() && self.sender.is_ready()
+    }
+
+    /// Sends a request and reads the whole response. See [`Self::send`].
     pub(crate) async fn exchange(
-        self,
+        &mut self,
+        address: &Address,
         path: &str,
         body: Option<String>,
-        token: &str,
+        token: Option<&str>,
     ) -> Result<Response<Bytes>, Failure> {
-        let Address { base, authority, prefix, tls, proxy, .. } = self.address;
+        let response = self.send(address, path, body, token).await?;
+        self.read_to_end(response).await
+    }
+
+    /// Sends a POST if there is a `body`, and otherwise a GET. An empty `token` selects the one
+    /// that a local gateway generated, and `None` sends no token.
+    pub(crate) async fn send(
+        &mut self,
+        address: &Address,
+        path: &str,
+        body: Option<String>,
+        token: Option<&str>,
+    ) -> Result<Response<Incoming>, Failure> {
+        let Address { base, authority, prefix, tls, proxy, .. } = address;
         // Without a tunnel, the proxy reads the request and needs the whole URL.
         let proxy = proxy.as_ref().filter(|_| tls.is_none());
         let mut request = Request::builder()
@@ -71,22 +113,11 @@ impl<'a> Connection<'a> {
         if let Some(login) = proxy.and_then(Intercept::basic_auth) {
             request = request.header(header::PROXY_AUTHORIZATION, login);
         }
-        if !token.is_empty() {
-            let mut bearer = HeaderValue::from_str(&format!("Bearer {token}")).map_err(|_| {
-                let detail = "the access token contains a line break or a control character";
-                Failure::new(ErrorKind::Invalid, detail)
-            })?;
-            bearer.set_sensitive(true);
+        if let Some(bearer) = self.bearer(token)? {
             request = request.header(header::AUTHORIZATION, bearer);
         }
-        let read = |response: Response<Incoming>| async {
-            let (head, body) = response.into_parts();
-            let body = Limited::new(body, MAX_RESPONSE_BYTES).collect().await?;
-            Ok(Response::from_parts(head, body.to_bytes()))
-        };
-        let response = send(self.stream, request.body(body.unwrap_or_default()), read).await;
-        let response =
-            response.map_err(|error| failed("the connection ended without a response", error))?;
+        let response = self.request(request.body(body.unwrap_or_default())).await;
+        let response = response.map_err(|error| failed(NO_RESPONSE, error))?;
         match proxy {
             Some(proxy) if response.status() == StatusCode::PROXY_AUTHENTICATION_REQUIRED => {
                 Err(login_rejected(proxy, response.status(), "HTTP_PROXY"))
@@ -94,19 +125,54 @@ impl<'a> Connection<'a> {
             _ => Ok(response),
         }
     }
-}
 
-/// Drives the connection until `read` has finished with the response.
-async fn send<T, F: Future<Output = Result<T, BoxError>>>(
-    stream: Box<dyn Stream>,
-    request: hyper::http::Result<Request<String>>,
-    read: impl FnOnce(Response<Incoming>) -> F,
-) -> Result<T, BoxError> {
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    tokio::select! {
-        biased;
-        Err(error) = connection.with_upgrades() => Err(error.into()),
-        outcome = async { read(sender.send_request(request?).await?).await } => outcome,
+    fn bearer(&self, token: Option<&str>) -> Result<Option<HeaderValue>, Failure> {
+        let file = self.token_file.as_ref().filter(|_| token == Some(""));
+        // If the file is unreadable, the gateway's rejection says what to do.
+        let generated = file.and_then(|file| std::fs::read_to_string(file).ok());
+        let token = generated.as_deref().map(str::trim).or(token);
+        let Some(token) = token.filter(|token| !token.is_empty()) else { return Ok(None) };
+        let mut bearer = HeaderValue::from_str(&format!("Bearer {token}")).map_err(|_| {
+            let detail = "the access token contains a line break or a control character";
+            Failure::new(ErrorKind::Invalid, detail)
+        })?;
+        bearer.set_sensitive(true);
+        Ok(Some(bearer))
+    }
+
+    pub(crate) async fn read_to_end(
+        &mut self,
+        response: Response<Incoming>,
+    ) -> Result<Response<Bytes>, Failure> {
+        let (head, body) = response.into_parts();
+        let body = self.drive(Limited::new(body, MAX_RESPONSE_BYTES).collect()).await;
+        Ok(Response::from_parts(head, body.map_err(|error| failed(NO_RESPONSE, error))?.to_bytes()))
+    }
+
+    /// Reads the next part of a streamed response, or `None` at its end. Cancel safe.
+    pub(crate) async fn read_chunk(&mut self, body: &mut Incoming) -> Option<Bytes> {
+        let frame = self.drive(body.frame().map(Option::transpose)).await;
+        frame.ok()??.into_data().ok()
+    }
+
+    async fn request(
+        &mut self,
+        request: hyper::http::Result<Request<String>>,
+    ) -> Result<Response<Incoming>, BoxError> {
+        let response = self.sender.send_request(request?);
+        self.drive(response).await
+    }
+
+    /// Drives the connection until `work` has finished.
+    async fn drive<T, E: Into<BoxError>>(
+        &mut self,
+        work: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, BoxError> {
+        tokio::select! {
+            biased;
+            Err(error) = &mut self.driver => Err(error.into()),
+            outcome = work => outcome.map_err(Into::into),
+        }
     }
 }
 
@@ -130,11 +196,15 @@ async fn tunnel(
     if let Some(login) = proxy.basic_auth() {
         request = request.header(header::PROXY_AUTHORIZATION, login);
     }
-    let read = |response: Response<Incoming>| async {
-        let status = response.status();
-        Ok(if status.is_success() { Ok(hyper::upgrade::on(response).await?) } else { Err(status) })
+    let opening = async {
+        let mut connection = Connection::over(stream).await?;
+        let response = connection.request(request.body(String::new())).await?;
+        if !response.status().is_success() {
+            return Ok(Err(response.status()));
+        }
+        connection.drive(hyper::upgrade::on(response)).await.map(Ok)
     };
-    match send(stream, request.body(String::new()), read).await {
+    match opening.await {
         Ok(Ok(tunnel)) => Ok(Box::new(TokioIo::new(tunnel))),
         Ok(Err(status)) if matches!(status.as_u16(), 401 | 407) => {
             Err(login_rejected(proxy, status, "HTTPS_PROXY"))

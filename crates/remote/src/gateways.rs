@@ -1,28 +1,28 @@
 //! Failover: sends a request to each gateway in turn, until one returns a usable response.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::Duration;
 
-use leasehold::{Effect, Error, ErrorKind, Key, Moment, clock};
-use leasehold_operations::json::millis_up;
+use futures::future::{BoxFuture, FutureExt as _, select_all};
+use hyper::Response;
+use hyper::body::{Bytes, Incoming};
+use leasehold::{ErrorKind, Moment, clock};
 use leasehold_store::credentials::Account;
 use leasehold_store::failure::Failure;
-use leasehold_store::{random, url};
-use serde::Deserialize;
+use leasehold_store::random;
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
-use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
 use crate::address::Address;
+use crate::call::{Call, Fault, Reply};
 use crate::connection::Connection;
+use crate::pool::Pool;
 use crate::problem::{self, Problem};
 use crate::version;
 
-/// How long a healthy gateway may take beyond a request's wait. Its own store timeout is 10
-/// seconds.
-pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The interval between health probes. A gateway is only probed while a response is overdue.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// The probe's path and timeout while another gateway is left to try.
@@ -30,137 +30,38 @@ const PROBE: (&str, Duration) = ("readyz", Duration::from_secs(2));
 /// The probe for the last gateway to try. It does not check the store, so that the gateway has time
 /// to report a failing store itself.
 const LAST_PROBE: (&str, Duration) = ("healthz", Duration::from_secs(6));
-/// The limit per gateway, because each request needs a file descriptor.
-const MAX_CONCURRENT_REQUESTS: usize = 64;
+/// The interval between probes while a caller's response timeout is running.
+const URGENT_PROBE_INTERVAL: Duration = Duration::from_millis(250);
+pub(crate) const RESEND_BACKOFF: (Duration, Duration) =
+    (Duration::from_millis(50), Duration::from_millis(500));
 
-/// A request, which may be sent several times.
-pub(crate) struct Call {
-    /// Completes "could not …" in an error message.
-    attempt: &'static str,
-    key: Option<Key>,
-    path: String,
-    pub(crate) body: Option<Value>,
-    /// How long the gateway should wait for a lock or a permit.
-    pub(crate) wait: Duration,
-    /// How long the response may take beyond `wait`, as long as the gateway passes its health
-    /// probes.
-    pub(crate) timeout: Duration,
-    /// Whether it is safe to send the request again after it may have taken effect.
-    pub(crate) is_repeatable: bool,
-    is_in_doubt: AtomicBool,
-}
-
-impl Call {
-    /// A GET of `/v1/PATH`.
-    pub(crate) fn new(attempt: &'static str, path: &str) -> Self {
-        Self {
-            attempt,
-            key: None,
-            path: format!("v1/{path}"),
-            body: None,
-            wait: Duration::ZERO,
-            timeout: RESPONSE_TIMEOUT,
-            is_repeatable: true,
-            is_in_doubt: AtomicBool::new(false),
-        }
-    }
-
-    /// A GET of a route in which `KEY` stands for the key.
-    pub(crate) fn for_key(attempt: &'static str, route: &str, key: &Key) -> Self {
-        let path = route.replace("KEY", &url::encode(key.as_str()));
-        Self { key: Some(key.clone()), ..Self::new(attempt, &path) }
-    }
-
-    /// Makes it a POST. Null fields are omitted, so that similar routes can share a body.
-    pub(crate) fn post(self, mut body: Value) -> Self {
-        version::require(&mut body);
-        Self { body: Some(without_nulls(body)), ..self }
-    }
-
-    /// Whether the request may have taken effect without a response that says so.
-    pub(crate) fn is_in_doubt(&self) -> bool {
-        self.is_in_doubt.load(Relaxed)
-    }
-
-    pub(crate) fn error(&self, failure: Failure<impl Sized>, gateway: &str) -> Error {
-        let effect = if self.is_in_doubt() { Effect::Unknown } else { Effect::None };
-        let error = Failure { effect, ..failure }.into_error(self.attempt).at(gateway);
-        self.key.iter().fold(error, Error::about)
-    }
-
-    fn parse<T: DeserializeOwned>(&self, body: &[u8]) -> Result<T, Failure> {
-        #[derive(Deserialize)]
-        struct About {
-            key: String,
-        }
-        // A proxy that decodes the path turns `a%2F..%2Fb` into `b`.
-        if let (Some(key), Ok(about)) = (&self.key, serde_json::from_slice::<About>(body))
-            && about.key != key.as_str()
-        {
-            let detail =
-                "the response is about another key. Make sure that no proxy decodes the path";
-            return Err(Failure::new(ErrorKind::Invalid, detail).outcome_unknown());
-        }
-        serde_json::from_slice(body).map_err(|_| unreadable())
-    }
-
-    /// Serializes the body, with `wait` as the remaining wait time.
-    fn text(&self, wait: Duration) -> Option<String> {
-        let mut body = self.body.clone()?;
-        let field = if body.get("lock").is_some() { &mut body["lock"] } else { &mut body };
-        if !self.wait.is_zero() {
-            field["wait_ms"] = millis_up(wait).max(1).into();
-        }
-        Some(body.to_string())
-    }
-}
-
-fn without_nulls(value: Value) -> Value {
-    let Value::Object(fields) = value else { return value };
-    let fields = fields.into_iter().filter(|(_, value)| !value.is_null());
-    fields.map(|(name, value)| (name, without_nulls(value))).collect()
-}
-
-pub(crate) struct Reply<T> {
-    pub(crate) body: T,
-    /// A moment before the gateway received the request. Leases are measured from it.
-    pub(crate) sent: Moment,
-}
-
-pub(crate) struct Fault {
-    pub(crate) error: Error,
-    pub(crate) problem: Box<Problem>,
-}
-
-impl Fault {
-    pub(crate) fn is_outage(&self) -> bool {
-        self.error.is_transient() && !self.problem.is_rejected_login()
-    }
-}
-
-impl From<Fault> for Error {
-    fn from(fault: Fault) -> Self {
-        fault.error
-    }
-}
+type Outcome<T> = Result<T, Failure<Problem>>;
 
 #[derive(Debug)]
 pub(crate) struct Gateways {
-    all: Vec<(Address, Semaphore)>,
+    all: Vec<Pool>,
     /// The addresses, without their options.
     pub(crate) name: String,
     /// The index of the gateway to try first.
     preferred: AtomicUsize,
     /// Whether a gateway has responded, which shows that the address is right.
     has_responded: AtomicBool,
+    /// When a response last showed that the store responds too.
+    last_served: Mutex<Moment>,
+    /// Lets all overdue callers share one probe.
+    probing: tokio::sync::Mutex<()>,
 }
 
 impl Gateways {
     pub(crate) fn new(addresses: Vec<Address>) -> Self {
-        let name = addresses.iter().map(|it| it.base.as_str()).collect::<Vec<_>>().join(",");
-        let all =
-            addresses.into_iter().map(|it| (it, Semaphore::new(MAX_CONCURRENT_REQUESTS))).collect();
-        Self { all, name, preferred: AtomicUsize::new(0), has_responded: AtomicBool::new(false) }
+        Self {
+            name: addresses.iter().map(|it| it.base.as_str()).collect::<Vec<_>>().join(","),
+            all: addresses.into_iter().map(Pool::new).collect(),
+            preferred: AtomicUsize::new(0),
+            has_responded: AtomicBool::new(false),
+            last_served: Mutex::new(Moment::ORIGIN),
+            probing: tokio::sync::Mutex::default(),
+        }
     }
 
     pub(crate) fn count(&self) -> usize {
@@ -171,34 +72,105 @@ impl Gateways {
         self.preferred.load(Relaxed)
     }
 
+    pub(crate) fn has_responded(&self) -> bool {
+        self.has_responded.load(Relaxed)
+    }
+
     /// Tries each gateway at most once.
-    pub(crate) async fn send<T: DeserializeOwned>(&self, call: &Call) -> Result<Reply<T>, Fault> {
+    pub(crate) async fn send<T: DeserializeOwned + Send>(
+        &self,
+        call: &Call,
+    ) -> Result<Reply<T>, Fault> {
         self.send_from(self.preferred(), call).await
     }
 
     /// Like [`Self::send`], but starts at the gateway with the index `first`.
-    pub(crate) async fn send_from<T: DeserializeOwned>(
+    pub(crate) async fn send_from<T: DeserializeOwned + Send>(
         &self,
         first: usize,
         call: &Call,
     ) -> Result<Reply<T>, Fault> {
+        self.fail_over(first, call, |pool, wait, token, is_sent| {
+            Box::pin(async move {
+                let (response, sent) = pool.exchange(call, wait, &token, &is_sent).await?;
+                if !problem::is_decision(&response) {
+                    return Err(self.explain(&response, call, &pool.address, &token).await);
+                }
+                Ok(Reply { body: call.parse(response.body())?, sent })
+            })
+        })
+        .await
+    }
+
+    /// Like [`Self::send`], but returns the response unread, on a connection of its own.
+    pub(crate) async fn stream(&self, call: &Call) -> Result<(Connection, Incoming), Fault> {
+        self.fail_over(self.preferred(), call, |pool, _, token, _| {
+            Box::pin(async move {
+                let mut connection = Connection::open(&pool.address).await?;
+                let response =
+                    connection.send(&pool.address, &call.path, None, Some(&token)).await?;
+                if response.status().is_success() {
+                    return Ok((connection, response.into_body()));
+                }
+                let response = connection.read_to_end(response).await?;
+                Err(self.explain(&response, call, &pool.address, &token).await)
+            })
+        })
+        .await
+    }
+
+    /// Like [`Self::send`], but retries transient errors until `until`.
+    ///
+    /// Once a gateway has responded, errors that do not come from a gateway (a proxy's, for
+    /// example) are retried too, because work that is not reported would run again.
+    pub(crate) async fn send_with_retries<T: DeserializeOwned + Send>(
+        &self,
+        call: &Call,
+        until: Moment,
+    ) -> Result<Reply<T>, Fault> {
+        let mut backoff = random::backoff(RESEND_BACKOFF);
+        loop {
+            let (outcome, pause) = (self.send(call).await, backoff.next_wait());
+            let is_retryable = |Fault { error, problem }: &Fault| {
+                error.is_transient() || (!problem.is_from_gateway() && self.has_responded())
+            };
+            match &outcome {
+                Err(fault) if is_retryable(fault) && clock::now() + pause < until => {}
+                _ => return outcome,
+            }
+            sleep(pause).await;
+        }
+    }
+
+    /// Calls `exchange` for each gateway in turn. Its arguments are the gateway, the remaining
+    /// wait, the access token, and a flag to set once the request may have an effect.
+    async fn fail_over<'a, T: Send + 'a>(
+        &'a self,
+        first: usize,
+        call: &'a Call,
+        exchange: impl Fn(&'a Pool, Duration, String, Arc<AtomicBool>) -> BoxFuture<'a, Outcome<T>>
+        + Sync,
+    ) -> Result<T, Fault> {
         let began = clock::now();
         let (mut turn, mut rejection) = (0, None);
         loop {
             let (index, is_last) = ((first + turn) % self.count(), turn + 1 == self.count());
-            let wait = call.wait.saturating_sub(clock::now().since(began));
-            let mut failure = match Box::pin(self.send_to(index, call, wait, is_last)).await {
+            let (pool, wait) =
+                (&self.all[index], call.wait.saturating_sub(clock::now().since(began)));
+            let probe = if is_last { LAST_PROBE } else { PROBE };
+            let exchange = |token, is_sent| exchange(pool, wait, token, is_sent);
+            let mut failure = match send_to(pool, (wait, call.timeout), probe, &exchange).await {
                 Ok(reply) => {
                     self.preferred.store(index, Relaxed);
+                    self.has_responded.store(true, Relaxed);
+                    *self.last_served.lock() = clock::now();
                     return Ok(reply);
                 }
                 Err(failure) => failure,
             };
-            if failure.effect == Effect::Unknown && call.body.is_some() {
-                call.is_in_doubt.store(true, Relaxed);
-            }
+            call.note_failure(failure.effect);
             let problem = Box::new(std::mem::take(&mut failure.sign));
-            let fault = Fault { error: call.error(failure, &self.all[index].0.base), problem };
+            let fault = Fault { error: call.error(failure, &pool.address.base), problem };
             // A gateway that is shutting down returns the caller's place in the queue, which the
             // caller must send to the next gateway.
             let is_closing = fault.problem.place.is_some();
@@ -216,107 +188,99 @@ impl Gateways {
         }
     }
 
-    /// Like [`Self::send`], but retries transient errors until `until`.
-    ///
-    /// Once a gateway has responded, errors that do not come from a gateway (a proxy's, for
-    /// example) are retried too, because work that is not reported would run again.
-    pub(crate) async fn send_with_retries<T: DeserializeOwned>(
+    /// Interprets an error response.
+    async fn explain(
         &self,
+        response: &Response<Bytes>,
         call: &Call,
-        until: Moment,
-    ) -> Result<Reply<T>, Fault> {
-        let mut backoff = random::backoff((Duration::from_millis(50), Duration::from_millis(500)));
+        address: &Address,
+        token: &str,
+    ) -> Failure<Problem> {
+        let failure = problem::read(response, call.key.as_ref());
+        let mut failure = version::explain(failure, response, address, token).await;
+        failure.sign.has_response = true;
+        if failure.sign.is_from_gateway() {
+            self.has_responded.store(true, Relaxed);
+        } else if failure.kind == ErrorKind::Invalid && self.has_responded() {
+            // Traefik, for example, returns 404 while the gateway's container restarts.
+            failure.kind = ErrorKind::Unavailable;
+        }
+        failure
+    }
+
+    /// Returns once no gateway has shown for `limit` that it reaches the store.
+    pub(crate) async fn until_silent(&self, limit: Duration) {
         loop {
-            let (outcome, pause) = (self.send(call).await, backoff.next_wait());
-            let is_retryable = |Fault { error, problem }: &Fault| {
-                error.is_transient()
-                    || (!problem.is_from_gateway() && self.has_responded.load(Relaxed))
-            };
-            match &outcome {
-                Err(fault) if is_retryable(fault) && clock::now() + pause < until => {}
-                _ => return outcome,
+            let since = clock::now();
+            sleep(URGENT_PROBE_INTERVAL.min(limit / 4)).await;
+            if timeout(limit, self.until_served(since)).await.is_err() {
+                return;
             }
-            sleep(pause).await;
         }
     }
 
-    async fn send_to<T: DeserializeOwned>(
-        &self,
-        index: usize,
-        call: &Call,
-        wait: Duration,
-        is_last: bool,
-    ) -> Result<Reply<T>, Failure<Problem>> {
-        let ((address, requests), is_sent) = (&self.all[index], &AtomicBool::new(false));
-        address.login.ready().await?;
-        let attempt = |account: Account| async move {
-            let _permit = requests.acquire().await;
-            let (token, mut sent) = (account.expose_password(), clock::now());
-            let exchange = async {
-                let connection = Connection::open(address).await?;
-                sent = clock::now();
-                is_sent.store(true, Relaxed);
-                connection.exchange(&call.path, call.text(wait), token).await
-            };
-            let response = match exchange.await {
-                Ok(response) => response,
-                Err(lost) if lost.kind.is_transient() && is_sent.load(Relaxed) => {
-                    return Err(lost.outcome_unknown().into());
-                }
-                // The proxy may have denied the request. Hide the error from `log_in`, which would
-                // conclude that the access token was rejected.
-                Err(failure) if failure.kind == ErrorKind::Denied && address.proxy.is_some() => {
-                    return Ok(Err(failure.into()));
-                }
-                Err(failure) => return Err(failure.into()),
-            };
-            if response.status().is_success() {
-                let body = call.parse(response.body())?;
-                self.has_responded.store(true, Relaxed);
-                return Ok(Ok(Reply { body, sent }));
-            }
-            let failure = problem::read(&response, call.key.as_ref(), token);
-            let mut failure = version::explain(failure, &response, address, token).await;
-            if failure.sign.is_from_gateway() {
-                self.has_responded.store(true, Relaxed);
-            } else if failure.kind == ErrorKind::Invalid && self.has_responded.load(Relaxed) {
-                // Traefik, for example, returns 404 while the gateway's container restarts.
-                failure.kind = ErrorKind::Unavailable;
-            }
-            // An outer `Err` can make `log_in` fetch a new token, so only return one if the token
-            // may have been rejected.
-            if failure.sign.is_authenticated() { Ok(Err(failure)) } else { Err(failure) }
-        };
-        let began = clock::now();
-        let probe = if is_last { LAST_PROBE } else { PROBE };
-        tokio::select! {
-            biased;
-            outcome = address.login.log_in(attempt) => outcome?,
-            _ = timeout(wait + call.timeout, until_unready(address, wait, probe)) => {
-                let failure = address.login.unanswered(clock::now().since(began));
-                Err(if is_sent.load(Relaxed) { failure.outcome_unknown() } else { failure })
-            }
+    async fn until_served(&self, since: Moment) {
+        let _only_prober = self.probing.lock().await;
+        if *self.last_served.lock() <= since {
+            select_all(self.all.iter().map(|pool| until_ready(pool).boxed())).await;
+            *self.last_served.lock() = clock::now();
         }
     }
 }
 
-pub(crate) fn unreadable() -> Failure {
-    let detail = "the response is not from a compatible gateway. Check the address and its path";
-    Failure::new(ErrorKind::Unavailable, detail).outcome_unknown()
+/// Runs `exchange` with the gateway's access token, for as long as the gateway passes its probes.
+async fn send_to<'a, T: Send + 'a>(
+    pool: &Pool,
+    (wait, allowance): (Duration, Duration),
+    probe: (&str, Duration),
+    exchange: &(impl Fn(String, Arc<AtomicBool>) -> BoxFuture<'a, Outcome<T>> + Sync),
+) -> Outcome<T> {
+    let (address, is_sent) = (&pool.address, &Arc::new(AtomicBool::new(false)));
+    address.login.ready().await?;
+    // An outer `Err` can make `log_in` fetch a new token, so an error that does not mean a rejected
+    // token is returned inside `Ok`.
+    let attempt = |account: Account| {
+        let exchanging = exchange(account.expose_password().to_owned(), Arc::clone(is_sent));
+        async move {
+            match exchanging.await {
+                Err(it) if it.sign.is_authenticated() => Ok(Err(it)),
+                Err(it) if it.sign.has_response => Err(it),
+                Err(it) if it.kind.is_transient() && is_sent.load(Relaxed) => {
+                    Err(it.outcome_unknown())
+                }
+                // The proxy may have denied the request.
+                Err(it) if it.kind == ErrorKind::Denied && address.proxy.is_some() => Ok(Err(it)),
+                outcome => outcome.map(Ok),
+            }
+        }
+    };
+    let began = clock::now();
+    tokio::select! {
+        biased;
+        outcome = address.login.log_in(attempt) => outcome?,
+        _ = timeout(wait + allowance, until_unready(pool, wait, probe)) => {
+            pool.close_idle();
+            let failure = address.login.unanswered(clock::now().since(began));
+            Err(if is_sent.load(Relaxed) { failure.outcome_unknown() } else { failure })
+        }
+    }
 }
 
 /// Returns once an overdue gateway is frozen, unreachable or disconnected from its store. A plain
 /// timeout could not tell this from a slow store, or from a job that is due in a moment.
-async fn until_unready(address: &Address, wait: Duration, (path, limit): (&str, Duration)) {
+async fn until_unready(pool: &Pool, wait: Duration, (path, limit): (&str, Duration)) {
     sleep(wait).await;
     loop {
         sleep(PROBE_INTERVAL).await;
-        let probe = async { Connection::open(address).await?.exchange(path, None, "").await };
-        match timeout(limit, probe).await {
-            Ok(Ok(response)) if response.status().is_server_error() => return,
-            // A gateway that is shutting down refuses connections, but finishes its requests.
-            Ok(_) => {}
-            Err(_) => return,
+        // A gateway that is shutting down refuses connections, but finishes its requests.
+        if let Ok(Ok(false)) | Err(_) = timeout(limit, Box::pin(pool.probe(path))).await {
+            return;
         }
+    }
+}
+
+async fn until_ready(pool: &Pool) {
+    while !matches!(pool.probe(PROBE.0).await, Ok(true)) {
+        sleep(URGENT_PROBE_INTERVAL).await;
     }
 }

@@ -2,23 +2,28 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use leasehold::metrics::{DetachedMetrics, HoldMetrics};
-use leasehold::{ErrorKind, Fence, Key, Moment, Released, Result, Timing, clock};
+use leasehold::{Client, ErrorKind, Fence, Key, Moment, Released, Result, Timing, clock};
 use leasehold_operations::{Ended, Granted};
 use leasehold_store::clock::sleep_until;
 use leasehold_store::failure::Failure;
 use leasehold_store::random;
+use parking_lot::Mutex;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::json;
 use tokio::sync::watch;
 use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
 use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 
-use crate::gateways::{Call, Gateways, RESPONSE_TIMEOUT, Reply};
+use crate::call::{Call, RESPONSE_TIMEOUT, Reply};
+use crate::gateways::Gateways;
+use crate::queues::Queues;
 
 pub(crate) const RELEASE_ROUTE: &str = "locks/KEY/release";
 
@@ -37,63 +42,114 @@ const BROKEN: (&str, &str) = (
     "an operator broke the lock, or the store lost it in a restart, a failover or an eviction",
 );
 
-/// The state that a client shares with its background tasks.
+/// The state that a client shares with its clones and its background tasks.
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) gateways: Gateways,
-    pub(crate) timing: Timing,
     /// The requests that should finish before the process exits.
     pub(crate) cleanup: TaskTracker,
+    pub(crate) closing: CancellationToken,
+    /// Whether one of the `cleanup` requests has failed.
+    pub(crate) has_unreleased: AtomicBool,
+    /// Whether an outage has been logged, but not yet its end.
+    pub(crate) is_failing: AtomicBool,
+    pub(crate) lock_queues: Queues,
+    pub(crate) permit_queues: Queues,
+    /// The in-memory store with which a rate limiter fails open.
+    pub(crate) local: Client,
+    /// Such a limiter does not contact a gateway before this moment.
+    pub(crate) fail_open_until: Mutex<Moment>,
+    pub(crate) response_timeouts: Option<(Duration, Duration)>,
+    metrics: Option<DetachedMetrics>,
+}
+
+impl Shared {
+    pub(crate) fn new(
+        gateways: Gateways,
+        local: Client,
+        metric_keys: Option<Vec<String>>,
+        response_timeouts: Option<(Duration, Duration)>,
+    ) -> Self {
+        Self {
+            gateways,
+            cleanup: TaskTracker::new(),
+            closing: CancellationToken::new(),
+            has_unreleased: AtomicBool::new(false),
+            is_failing: AtomicBool::new(false),
+            lock_queues: Queues::default(),
+            permit_queues: Queues::default(),
+            local,
+            fail_open_until: Mutex::new(Moment::ORIGIN),
+            response_timeouts,
+            metrics: metric_keys.map(DetachedMetrics::new),
+        }
+    }
+
+    pub(crate) fn metrics(&self, key: &Key) -> DetachedMetrics {
+        self.metrics.clone().unwrap_or_else(|| DetachedMetrics::new([key]))
+    }
 }
 
 /// The token of a hold or of a place in a queue, which is released in the background on drop.
 pub(crate) struct Ticket {
-    shared: Arc<Shared>,
+    pub(crate) shared: Arc<Shared>,
     pub(crate) key: Key,
     pub(crate) token: String,
-    release: Option<Call>,
+    /// Where the token is released. The route for a job also needs the fencing token.
+    route: (&'static str, Option<u64>),
+    is_kept: bool,
 }
 
 impl Ticket {
-    /// `route` is where the token is released. The route for a job also needs the `fence`.
     pub(crate) fn new(
         shared: &Arc<Shared>,
         key: Key,
         token: String,
-        (route, fence): (&str, Option<u64>),
+        route: (&'static str, Option<u64>),
     ) -> Self {
-        let body = json!({ "token": token, "fence": fence });
-        let release = Some(Call::for_key("release", route, &key).post(body));
-        Self { shared: Arc::clone(shared), key, token, release }
+        Self { shared: Arc::clone(shared), key, token, route, is_kept: false }
     }
 
     pub(crate) fn gateways(&self) -> &Gateways {
         &self.shared.gateways
     }
 
-    /// Makes the drop release a job's lock without recording an outcome, which marks the run as
+    /// Releases a job's lock without recording an outcome from now on, which marks the run as
     /// crashed.
-    pub(crate) fn abandon_run(&mut self) {
-        let body = json!({ "token": self.token });
-        self.release = Some(Call::for_key("release", RELEASE_ROUTE, &self.key).post(body));
+    pub(crate) const fn abandon_run(&mut self) {
+        self.route = (RELEASE_ROUTE, None);
     }
 
     /// Leaves the hold or place in the store when the ticket is dropped.
-    pub(crate) fn keep(&mut self) {
-        self.release = None;
+    pub(crate) const fn keep(&mut self) {
+        self.is_kept = true;
+    }
+
+    fn release_call(&self) -> Call {
+        let (route, fence) = self.route;
+        let body = json!({ "token": self.token, "fence": fence });
+        Call::for_key("release", route, &self.key).post(body)
     }
 }
 
 impl Drop for Ticket {
     fn drop(&mut self) {
         let runtime = tokio::runtime::Handle::try_current();
-        let (Some(call), Ok(runtime)) = (self.release.take(), runtime) else { return };
-        let (shared, until) = (Arc::clone(&self.shared), clock::now() + RETRY_TIMEOUT);
+        let (false, Ok(runtime)) = (self.is_kept, runtime) else { return };
+        let (shared, call) = (Arc::clone(&self.shared), self.release_call());
         let release = async move {
-            shared.gateways.send_with_retries::<IgnoredAny>(&call, until).await.is_ok()
+            let until = clock::now() + RETRY_TIMEOUT;
+            let outcome = shared.gateways.send_with_retries::<IgnoredAny>(&call, until).await;
+            if outcome.is_err_and(|fault| fault.error.kind() != ErrorKind::Lost) {
+                shared.has_unreleased.store(true, Ordering::Relaxed);
+            }
         };
         self.shared.cleanup.spawn_on(release, &runtime);
     }
+}
+
+pub(crate) fn renewal(key: &Key, token: &str) -> Call {
+    Call::for_key("renew", "locks/KEY/renew", key).post(json!({ "token": token }))
 }
 
 #[derive(Deserialize)]
@@ -111,10 +167,35 @@ impl Reply<Renewal> {
 struct State {
     /// The end of the lease. The gateway has already subtracted the drift margin.
     expires: Moment,
-    /// The end of `--max-hold`.
+    /// The end of `max_hold`.
     cap: Moment,
     /// Whether the loss has been signaled.
     is_lost: bool,
+}
+
+/// What a lease shares with its background tasks.
+#[derive(Debug)]
+pub(crate) struct Status {
+    key: Key,
+    timing: Timing,
+    state: watch::Sender<State>,
+    lost: CancellationToken,
+    metrics: DetachedMetrics,
+}
+
+impl Status {
+    pub(crate) fn has_reached_max_hold(&self) -> bool {
+        let State { expires, cap, .. } = *self.state.borrow();
+        cap <= expires && cap - self.timing.grace() <= clock::now()
+    }
+
+    fn lose(&self, (label, cause): (&'static str, &str)) {
+        if self.state.send_if_modified(|state| !std::mem::replace(&mut state.is_lost, true)) {
+            self.metrics.lost(&self.key, label);
+            tracing::warn!(key = ?self.key, cause, "lost");
+            self.lost.cancel();
+        }
+    }
 }
 
 /// A hold that is renewed until it is lost, released or dropped. It is lost one grace period before
@@ -122,7 +203,7 @@ struct State {
 pub struct Lease {
     pub(crate) ticket: Ticket,
     fence: Fence,
-    state: watch::Sender<State>,
+    pub(crate) status: Arc<Status>,
     _renewals: AbortOnDropHandle<()>,
     _held: HoldMetrics,
 }
@@ -137,16 +218,16 @@ impl fmt::Debug for Lease {
 ///
 /// The lease started after a wait that the gateway measured. Its clock may run fast, so the
 /// reported wait is reduced by the drift margin. After a long wait, that would leave too little of
-/// the lease, so the deadline comes from sending `renew` instead.
-async fn first_deadline(shared: &Shared, grant: &Granted, sent: Moment, renew: &Call) -> Moment {
-    let (ttl, waited) = (shared.timing.ttl(), Duration::from_millis(grant.waited_ms));
+/// the lease, so the deadline comes from a renewal instead.
+async fn first_deadline(ticket: &Ticket, ttl: Duration, grant: &Granted, sent: Moment) -> Moment {
+    let waited = Duration::from_millis(grant.waited_ms);
     let left = Duration::from_millis(grant.left_ms).min(ttl);
     if waited <= ttl {
         return (sent + Timing::trusted(waited)).min(clock::now()) + left;
     }
-    match timeout(left, shared.gateways.send_with_retries::<Renewal>(renew, clock::now() + left))
-        .await
-    {
+    let call = renewal(&ticket.key, &ticket.token);
+    let renewing = ticket.gateways().send_with_retries::<Renewal>(&call, clock::now() + left);
+    match timeout(left, renewing).await {
         Ok(Ok(reply)) => reply.deadline().min(reply.sent + ttl),
         _ => sent,
     }
@@ -154,52 +235,73 @@ async fn first_deadline(shared: &Shared, grant: &Granted, sent: Moment, renew: &
 
 impl Lease {
     /// Starts renewing a grant whose request was sent at `sent`.
-    pub(crate) async fn start(ticket: Ticket, grant: &Granted, sent: Moment) -> Self {
-        let key = ticket.key.clone();
-        let call = Call::for_key("renew", "locks/KEY/renew", &key);
-        let call = call.post(json!({ "token": ticket.token }));
-        let expires = first_deadline(&ticket.shared, grant, sent, &call).await;
-        let state = watch::Sender::new(State { expires, cap: NEVER, is_lost: false });
-        let metrics = DetachedMetrics::new([&key]);
-        let held = metrics.held(&key);
-        let renewer = Renewer {
-            shared: Arc::clone(&ticket.shared),
-            key,
-            call,
-            state: state.clone(),
-            metrics,
-        };
-        let renewals = AbortOnDropHandle::new(tokio::spawn(renewer.run()));
-        Self { ticket, fence: Fence::new(grant.fence), state, _renewals: renewals, _held: held }
+    pub(crate) async fn start(
+        ticket: Ticket,
+        timing: Timing,
+        grant: &Granted,
+        sent: Moment,
+    ) -> Self {
+        let expires = first_deadline(&ticket, timing.ttl(), grant, sent).await;
+        Self::new(ticket, timing, Fence::new(grant.fence), expires)
     }
 
+    pub(crate) fn new(ticket: Ticket, timing: Timing, fence: Fence, expires: Moment) -> Self {
+        let (key, lost) = (ticket.key.clone(), CancellationToken::new());
+        let (call, metrics) = (renewal(&key, &ticket.token), ticket.shared.metrics(&key));
+        let state = watch::Sender::new(State { expires, cap: NEVER, is_lost: false });
+        let held = metrics.held(&key);
+        let status = Arc::new(Status { key, timing, state, lost, metrics });
+        let renewer =
+            Renewer { shared: Arc::clone(&ticket.shared), call, status: Arc::clone(&status) };
+        let renewals = AbortOnDropHandle::new(tokio::spawn(renewer.run()));
+        Self { ticket, fence, status, _renewals: renewals, _held: held }
+    }
+
+    /// The key.
+    #[must_use]
     pub const fn key(&self) -> &Key {
         &self.ticket.key
     }
 
+    /// The fencing token.
+    #[must_use]
     pub const fn fence(&self) -> Fence {
         self.fence
     }
 
+    /// Moves the deadline to at most `max_hold` from now.
     pub fn start_max_hold_timer(&self, max_hold: Duration) {
-        self.state.send_modify(|state| state.cap = clock::now() + max_hold);
+        self.status.state.send_modify(|state| state.cap = clock::now() + max_hold);
     }
 
     /// The holder may act until this moment.
+    #[must_use]
     pub fn deadline(&self) -> Moment {
-        let state = self.state.borrow();
+        let state = self.status.state.borrow();
         state.expires.min(state.cap)
     }
 
     /// The time until the loss, which is zero for a lost hold.
+    #[must_use]
     pub fn remaining(&self) -> Duration {
-        let left = (self.deadline() - self.ticket.shared.timing.grace()).since(clock::now());
-        if self.state.borrow().is_lost { Duration::ZERO } else { left }
+        let left = (self.deadline() - self.status.timing.grace()).since(clock::now());
+        if self.status.lost.is_cancelled() { Duration::ZERO } else { left }
     }
 
+    /// Resolves when the hold is lost.
     pub async fn lost(&self) {
-        // This cannot fail, because `self` has a sender.
-        let _ = self.state.subscribe().wait_for(|state| state.is_lost).await;
+        self.status.lost.cancelled().await;
+    }
+
+    /// Returns a token that is cancelled when the hold is lost.
+    #[must_use]
+    pub fn cancellation(&self) -> CancellationToken {
+        self.status.lost.child_token()
+    }
+
+    /// Signals the loss of a hold that this process has broken, before a renewal would notice.
+    pub fn mark_broken(&self) {
+        self.status.lose(BROKEN);
     }
 
     /// The timeout for reporting the work's outcome, which leaves time for a second attempt.
@@ -207,22 +309,28 @@ impl Lease {
         (self.remaining() / 2).clamp(RETRY_TIMEOUT, RESPONSE_TIMEOUT)
     }
 
-    pub(crate) fn has_reached_max_hold(&self) -> bool {
-        let State { expires, cap, .. } = *self.state.borrow();
-        cap <= expires && cap - self.ticket.shared.timing.grace() <= clock::now()
+    /// Changes a leader's note.
+    pub fn proclaim(&self, note: &str) -> impl Future<Output = Result<()>> + Send + use<> {
+        let body = json!({ "token": self.ticket.token, "note": note });
+        let call = Call::for_key("change the note of", "elections/KEY/proclaim", self.key());
+        let (call, shared) = (call.post(body), Arc::clone(&self.ticket.shared));
+        let until = clock::now() + RETRY_TIMEOUT;
+        async move { Ok(shared.gateways.send_with_retries::<IgnoredAny>(&call, until).await.map(drop)?) }
     }
 
     /// Stops the renewals and returns the token, with which another process can keep the hold.
+    #[expect(clippy::must_use_candidate, reason = "a hold can also be left to expire")]
     pub fn detach(mut self) -> String {
         self.ticket.keep();
         self.ticket.token.clone()
     }
 
+    /// Releases the lock, or resigns. If this is cancelled, it continues in the background.
     pub async fn release(mut self) -> Result<Released> {
         let until = clock::now() + RETRY_TIMEOUT.min(self.remaining());
-        let Some(call) = self.ticket.release.take() else { return Ok(Released::Lost) };
-        let held = release(self.ticket.gateways(), &call, until).await?.held;
-        Ok(if held { Released::Held } else { Released::Lost })
+        let outcome = release(self.ticket.gateways(), &self.ticket.release_call(), until).await;
+        self.ticket.keep();
+        Ok(if outcome?.held { Released::Held } else { Released::Lost })
     }
 }
 
@@ -239,10 +347,8 @@ pub(crate) async fn release(gateways: &Gateways, call: &Call, until: Moment) -> 
 
 struct Renewer {
     shared: Arc<Shared>,
-    key: Key,
     call: Call,
-    state: watch::Sender<State>,
-    metrics: DetachedMetrics,
+    status: Arc<Status>,
 }
 
 impl Renewer {
@@ -250,26 +356,26 @@ impl Renewer {
         let renewing = async {
             tokio::select! {
                 biased;
-                () = self.until(|state| state.expires) => self.lose(LAPSED),
-                () = self.renew() => self.lose(BROKEN),
+                () = self.until(|state| state.expires) => self.status.lose(LAPSED),
+                () = self.renew() => self.status.lose(BROKEN),
             }
         };
         let mut renewing = std::pin::pin!(renewing);
         tokio::select! {
             biased;
             () = &mut renewing => return,
-            () = self.until(|state| state.cap) => self.lose(MAX_HOLD_REACHED),
+            () = self.until(|state| state.cap) => self.status.lose(MAX_HOLD_REACHED),
         }
-        // Keep renewing while the command is stopped for `--max-hold`, so that a job can still
+        // Keep renewing while the work is stopped for `max_hold`, so that a job can still
         // record its failure.
-        let _ = timeout(self.shared.timing.grace(), renewing).await;
+        let _ = timeout(self.status.timing.grace(), renewing).await;
     }
 
     /// Waits until one grace period before a moment that may still move.
     async fn until(&self, moment: fn(&State) -> Moment) {
-        let mut changes = self.state.subscribe();
+        let mut changes = self.status.state.subscribe();
         loop {
-            let at = moment(&changes.borrow_and_update()) - self.shared.timing.grace();
+            let at = moment(&changes.borrow_and_update()) - self.status.timing.grace();
             tokio::select! {
                 biased;
                 _ = changes.changed() => {}
@@ -278,20 +384,13 @@ impl Renewer {
         }
     }
 
-    fn lose(&self, (label, cause): (&'static str, &str)) {
-        if self.state.send_if_modified(|state| !std::mem::replace(&mut state.is_lost, true)) {
-            self.metrics.lost(&self.key, label);
-            tracing::warn!(key = ?self.key, cause, "lost");
-        }
-    }
-
     /// Renews the lease, and only returns when a gateway reports that the hold has ended.
     ///
     /// A slow request is never cancelled in favor of the next one, because its response may still
     /// be the first to arrive.
     async fn renew(&self) {
-        let Shared { gateways, timing, .. } = &*self.shared;
-        let lost_at = || self.state.borrow().expires - timing.grace();
+        let (gateways, timing) = (&self.shared.gateways, self.status.timing);
+        let lost_at = || self.status.state.borrow().expires - timing.grace();
         let hedge = MAX_HEDGE_DELAY.min(timing.slack() / 4);
         let (mut requests, mut backoff) =
             (FuturesUnordered::new(), random::backoff((hedge / 8, hedge)));
@@ -313,10 +412,14 @@ impl Renewer {
             match outcome {
                 Ok(_) if lost_at() <= clock::now() => return std::future::pending().await,
                 Ok(reply) => {
-                    let left = self.state.borrow().expires.since(clock::now());
-                    self.metrics.renewed(left.div_duration_f64(Timing::trusted(timing.ttl())));
+                    let left = self.status.state.borrow().expires.since(clock::now());
+                    self.status
+                        .metrics
+                        .renewed(left.div_duration_f64(Timing::trusted(timing.ttl())));
                     let expires = reply.deadline().min(reply.sent + timing.ttl());
-                    self.state.send_modify(|state| state.expires = state.expires.max(expires));
+                    self.status
+                        .state
+                        .send_modify(|state| state.expires = state.expires.max(expires));
                     requests.clear();
                     backoff.reset();
                     next = lost_at() - timing.slack();

@@ -3,21 +3,20 @@
 //! A waiting caller long-polls. Each response gives it a *place*, a token for its position in the
 //! queue, which it sends with the next request.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use leasehold::metrics::DetachedMetrics;
-use leasehold::{Ahead, ClientBuilder, ErrorKind, Key, Result, clock};
+use leasehold::{Ahead, ClientBuilder, Error, ErrorKind, Fence, Grant, Key, Result, Timing, clock};
 use leasehold_operations::json::Party;
 use leasehold_operations::{Granted, Kind, LockRequest, OnDeadlock, Within, process_environment};
 use serde::Deserialize;
 use serde_json::json;
 use tracing::Instrument as _;
 
-use crate::client::{Remote, Step, Waited, Waiter};
-use crate::gateways::{Call, Fault, Reply, unreadable};
-use crate::lease::{Lease, RELEASE_ROUTE, Shared, Ticket};
+use crate::call::{Call, Fault, MIN_WAIT, Reply, unreadable};
+use crate::client::Remote;
+use crate::lease::{self, Lease, RELEASE_ROUTE, RETRY_TIMEOUT, Renewal, Ticket};
+use crate::waiting::{Attempts, Step, Waited, Waiter};
 
 /// The minimum and maximum wait of one request. A gateway needs about two seconds to find a
 /// deadlock. After a longer wait at a frozen gateway, the place could expire before the failover.
@@ -31,7 +30,9 @@ const MAX_WITHIN: usize = 127;
 /// What a caller needs of its keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Need {
+    /// Every key.
     All,
+    /// Any one member of a pool.
     Any,
     /// Leadership in the election with this key.
     Leadership,
@@ -41,8 +42,17 @@ pub enum Need {
 #[serde(untagged)]
 enum Response {
     Granted(Granted),
-    Queued { key: String, place: String, rank: Option<u32>, holder: Option<Party> },
-    QueuedForAny { places: Vec<Place>, holder: Option<Party> },
+    Queued {
+        key: String,
+        place: String,
+        rank: Option<u32>,
+        holder: Option<Party>,
+        deadlock: Option<Vec<String>>,
+    },
+    QueuedForAny {
+        places: Vec<Place>,
+        holder: Option<Party>,
+    },
 }
 
 #[derive(Deserialize)]
@@ -51,8 +61,13 @@ struct Place {
     token: String,
 }
 
-/// The outcome of a request, and the places that it returned.
-type Progress = (Result<Step<Lease>>, Vec<Ticket>);
+/// The outcome of a request.
+struct Progress {
+    step: Result<Step<Lease>>,
+    places: Vec<Ticket>,
+    /// The keys in a deadlock that the wait is part of.
+    deadlock: Option<Vec<String>>,
+}
 
 pub(crate) fn ahead(rank: Option<u32>, holder: Option<Party>) -> Ahead {
     let holder = holder.map(Party::read);
@@ -66,42 +81,49 @@ pub(crate) fn is_nested() -> bool {
 }
 
 impl Remote {
-    /// Acquires the locks, and returns them in the same order. Only a caller that does not wait
-    /// gets a rejection. A wait that times out is an error.
+    /// Acquires the locks, and returns them in the same order. `wanted` must not be empty.
+    pub async fn acquire(
+        &self,
+        wanted: &[(Key, LockRequest)],
+        need: Need,
+        waiter: &Waiter<'_>,
+    ) -> Result<Waited<Vec<Lease>>> {
+        let keys: Vec<Key> = wanted.iter().map(|(key, _)| key.clone()).collect();
+        let metrics = self.shared.metrics(&keys[0]);
+        let wait = metrics.wait(&keys[0]);
+        let outcome = if need == Need::All && keys.len() > 1 {
+            Box::pin(self.lock_all(wanted, waiter)).await
+        } else {
+            self.lock_one(&keys, &wanted[0].1, need, waiter).await.map(|waited| match waited {
+                Waited::Done(lease) => Waited::Done(vec![lease]),
+                Waited::Rejected(key, ahead) => Waited::Rejected(key, ahead),
+            })
+        };
+        wait.end(outcome.as_ref().ok().map(|waited| matches!(waited, Waited::Done(_))));
+        if let (Ok(Waited::Done(leases)), Need::Leadership) = (&outcome, need) {
+            metrics.leads(&keys[0], leases[0].fence());
+        }
+        outcome
+    }
+
+    /// Like [`Self::acquire`], but only a caller that does not wait gets a rejection. A wait that
+    /// times out is an error.
     pub async fn lock(
         &self,
         wanted: &[(Key, LockRequest)],
         need: Need,
         waiter: &Waiter<'_>,
     ) -> Result<Waited<Vec<Lease>>> {
-        let began = clock::now();
-        let keys: Vec<Key> = wanted.iter().map(|(key, _)| key.clone()).collect();
-        let outcome = if need == Need::All && keys.len() > 1 {
-            self.lock_all(wanted, waiter).await?
-        } else {
-            match self.lock_one(&keys, &wanted[0].1, need, waiter).await? {
-                Waited::Done(lease) => Waited::Done(vec![lease]),
-                Waited::Rejected(key, ahead) => Waited::Rejected(key, ahead),
-            }
-        };
+        let outcome = self.acquire(wanted, need, waiter).await?;
         match &outcome {
-            Waited::Done(leases) => {
-                let (key, term) =
-                    (leases[0].key(), (need == Need::Leadership).then(|| leases[0].fence()));
-                DetachedMetrics::new([key]).granted(key, began, term);
-            }
-            Waited::Rejected(key, ahead)
-                if self.may_be_own(ahead.holder.as_ref().filter(|_| need != Need::Any)) =>
-            {
-                return Err(self.behind_lost_claim("lock", key));
-            }
+            Waited::Done(_) => {}
             Waited::Rejected(..) if waiter.wait.is_zero() => {}
             Waited::Rejected(_, ahead) if need == Need::Any => {
                 let missed = ("lock a member of a pool", "no member was granted");
                 return Err(self.timeout_error(waiter, ahead, missed));
             }
-            Waited::Rejected(_, ahead) if keys.len() > 1 => {
-                let keys: Vec<_> = keys.iter().map(|key| format!("{key:?}")).collect();
+            Waited::Rejected(_, ahead) if wanted.len() > 1 => {
+                let keys: Vec<_> = wanted.iter().map(|(key, _)| format!("{key:?}")).collect();
                 let missed = format!("{} were not all granted", keys.join(", "));
                 return Err(self.timeout_error(waiter, ahead, ("lock all keys", &missed)));
             }
@@ -122,39 +144,37 @@ impl Remote {
         wanted: &[(Key, LockRequest)],
         waiter: &Waiter<'_>,
     ) -> Result<Waited<Vec<Lease>>> {
-        let mut sorted = BTreeMap::new();
-        for (key, request) in wanted {
-            if sorted.insert(key, request).is_some() {
+        let mut seen = BTreeSet::new();
+        for (key, _) in wanted {
+            if !seen.insert(key) {
                 let detail = "it is listed twice, so the second lock would wait for the first";
-                return Err(leasehold::Error::new(ErrorKind::Invalid, "lock", detail).about(key));
+                return Err(Error::new(ErrorKind::Invalid, "lock", detail).about(key));
             }
         }
-        let (mut held, mut rounds) = (BTreeMap::<&Key, Lease>::new(), 0);
-        while let Some((&key, &request)) = sorted.iter().find(|(key, _)| !held.contains_key(*key)) {
+        let (mut held, mut rounds) = (BTreeMap::<Key, Lease>::new(), 0);
+        while let Some((key, request)) = first_missing(wanted, &held) {
             let keys = std::slice::from_ref(key);
-            let once = Waiter::new(Duration::ZERO, &|_, _| {});
+            let once = Waiter::unobserved(Duration::ZERO);
             let mut outcome = self.lock_one(keys, request, Need::All, &once).await;
             let must_wait = match &outcome {
                 Ok(tried) => matches!(tried, Waited::Rejected(..)),
                 Err(error) => error.is_transient(),
             };
             if must_wait && !waiter.wait.is_zero() {
-                held.retain(|kept, _| rounds >= YIELDING_ROUNDS && *kept < key);
+                held.retain(|kept, _| rounds >= YIELDING_ROUNDS && kept < key);
                 rounds += 1;
-                let within = held.values().rev().take(MAX_WITHIN);
-                let within =
-                    within.map(|it| Within { key: it.key().to_string(), fence: it.fence().get() });
-                let request = LockRequest { within: within.collect(), ..request.clone() };
+                let mut request = request.clone();
+                request.within.extend(held.values().map(as_within));
                 outcome = self.lock_one(keys, &request, Need::All, waiter).await;
             }
             match outcome? {
-                Waited::Done(lease) => held.insert(key, lease),
+                Waited::Done(lease) => held.insert(key.clone(), lease),
                 Waited::Rejected(key, ahead) => return Ok(Waited::Rejected(key, ahead)),
             };
             if let Some(lost) = held.extract_if(.., |_, it| it.remaining().is_zero()).last()
                 && waiter.left().is_zero()
             {
-                self.check_in_time(lost.1)?;
+                return Err(self.too_late(&lost.0));
             }
         }
         Ok(Waited::Done(wanted.iter().filter_map(|(key, _)| held.remove(key)).collect()))
@@ -168,117 +188,191 @@ impl Remote {
         need: Need,
         waiter: &Waiter<'_>,
     ) -> Result<Waited<Lease>> {
-        let mut request = LockRequest { on_deadlock: Some(OnDeadlock::Fail), ..request.clone() };
+        // Other waiters must reach the store at once, to supersede a waiter or reveal a deadlock.
+        let is_plain =
+            request.within.is_empty() && request.newest != Some(true) && request.sequence.is_none();
+        let _turn = if is_plain && !waiter.wait.is_zero() {
+            let name = keys.iter().map(Key::as_str).collect::<Vec<_>>().join("\0");
+            self.shared.lock_queues.enter(&name, waiter.left()).await
+        } else {
+            None
+        };
+        let mut request = request.clone();
+        request.on_deadlock.get_or_insert(OnDeadlock::Fail);
+        request.within.drain(..request.within.len().saturating_sub(MAX_WITHIN));
         if need != Need::Any && is_nested() {
             // The owner name links this wait to the `leasehold run` around it, but a gateway only
             // looks for a deadlock from the keys in `within`. No hold has the fencing token 0.
             request.within.push(Within { key: keys[0].to_string(), fence: 0 });
         }
-        let poll = (self.shared.timing.ttl() / 3).clamp(LONG_POLL_RANGE.0, LONG_POLL_RANGE.1);
-        let mut places: Vec<Ticket> = Vec::new();
-        let step = async |left: Duration| {
-            let mut call = self.call(keys, &request, need, &places);
-            let (keys, sent) = (keys.to_vec(), clock::now());
-            let (step, returned) = if places.is_empty() {
-                // Make the first request return a place at once, so that the caller keeps its
-                // position if the gateway fails during the wait.
-                call.wait = waiter.wait.min(Duration::from_millis(1));
-                self.claim(call, move |shared, reply| adopt(shared, keys, need, reply)).await?
-            } else {
-                call.wait = left.min(poll);
-                let reply = self.shared.gateways.send(&call).await;
-                adopt(Arc::clone(&self.shared), keys, need, reply).await
-            };
-            let may_retry = request.newest == Some(true) && !waiter.left().is_zero();
-            let step = match step {
-                // With `--newest`, this grant arrived too late to use, but a new claim would
-                // supersede the callers that have arrived since. Resending the place lets the
-                // gateway decide, so the late grant must not be released.
-                Ok(Step::Done(late))
-                    if may_retry && !places.is_empty() && late.remaining().is_zero() =>
-                {
-                    late.detach();
-                    return Ok(Step::Blocked);
-                }
-                Err(error) if may_retry && self.may_have_superseded_itself(&error) => {
-                    Ok(Step::Blocked)
-                }
-                step => step,
-            };
-            if let (Ok(Step::Queued(ahead) | Step::Busy(ahead)), []) = (&step, &places[..]) {
-                self.note_holder(ahead.holder.as_ref(), sent);
-            }
-            // Dropping an old place releases it, which must not happen if it has been granted or
-            // the response replaced its token.
-            let granted = if let Ok(Step::Done(lease)) = &step { Some(lease.key()) } else { None };
-            for place in &mut places {
-                if granted == Some(&place.key) || returned.iter().any(|new| new.key == place.key) {
-                    place.keep();
-                }
-            }
-            if !returned.is_empty() || !step.as_ref().is_err_and(leasehold::Error::is_transient) {
-                places = returned;
-            }
-            match step? {
-                Step::Done(lease) => self.check_in_time(lease).map(Step::Done),
-                step => Ok(step),
-            }
-        };
         let span = tracing::info_span!("wait", key = keys[0].as_str());
-        self.retry_until_done(&keys[0], waiter, step).instrument(span).await
+        self.poll_until_done(keys, &request, need, waiter).instrument(span).await
     }
 
-    fn call(&self, keys: &[Key], request: &LockRequest, need: Need, places: &[Ticket]) -> Call {
-        let mut fields = self.fields(request);
-        if need == Need::Any {
+    async fn poll_until_done(
+        &self,
+        keys: &[Key],
+        request: &LockRequest,
+        need: Need,
+        waiter: &Waiter<'_>,
+    ) -> Result<Waited<Lease>> {
+        let poll = (self.timing.ttl() / 3).clamp(LONG_POLL_RANGE.0, LONG_POLL_RANGE.1);
+        let mut attempts = Attempts::new(self, &keys[0], *waiter);
+        let mut places: Vec<Ticket> = Vec::new();
+        let mut should_warn = request.on_deadlock == Some(OnDeadlock::Wait);
+        loop {
+            // The first request returns a place at once, so that a cancelled caller can leave the
+            // queue without waiting for a response.
+            let wait = waiter.left().min(if places.is_empty() { MIN_WAIT } else { poll });
+            let call = self.call(keys, request, need, &places, (attempts.request_id()?, wait));
+            let own = keys.to_vec();
+            let progress = if places.is_empty() {
+                self.claim(call, move |remote, reply| adopt(remote, own, need, reply)).await?
+            } else {
+                adopt(self.clone(), own, need, self.shared.gateways.send(&call).await).await
+            };
+            if let Some(cycle) = progress.deadlock.filter(|_| should_warn) {
+                should_warn = false;
+                tracing::warn!(
+                    "the wait for {:?} is part of a deadlock: the holders of {cycle:?} are waiting \
+                     for each other",
+                    keys[0]
+                );
+            }
+            let step = match progress.step {
+                // With `newest`, this grant arrived too late to use, but a new claim would
+                // supersede the callers that have arrived since. Repeating the request lets the
+                // gateway decide, so the late grant must not be released.
+                Ok(Step::Done(late))
+                    if request.newest == Some(true)
+                        && late.remaining().is_zero()
+                        && !waiter.left().is_zero() =>
+                {
+                    let error = self.too_late(late.key());
+                    late.detach();
+                    Err(error)
+                }
+                step => {
+                    replace_places(&mut places, progress.places, &step);
+                    match step {
+                        Ok(Step::Done(lease)) => attempts.accept(lease).map(Step::Done),
+                        step => step,
+                    }
+                }
+            };
+            if let Some(waited) = attempts.settle(step).await? {
+                return Ok(waited);
+            }
+        }
+    }
+
+    fn call(
+        &self,
+        keys: &[Key],
+        request: &LockRequest,
+        need: Need,
+        places: &[Ticket],
+        (request_id, wait): (&str, Duration),
+    ) -> Call {
+        let mut fields = self.fields(request, request_id);
+        fields["keep_place"] = (!wait.is_zero()).then_some(true).into();
+        let mut call = if need == Need::Any {
             let keys: Vec<_> = keys.iter().map(Key::as_str).collect();
             let places =
                 places.iter().map(|it| json!({ "key": it.key.as_str(), "token": it.token }));
             let body =
                 json!({ "keys": keys, "lock": fields, "places": places.collect::<Vec<_>>() });
-            return Call::new("lock a member of a pool", "acquire-any").post(body);
-        }
-        fields["place"] = places.first().map(|place| place.token.as_str()).into();
-        let route =
-            if need == Need::Leadership { "elections/KEY/campaign" } else { "locks/KEY/acquire" };
-        Call::for_key("lock", route, &keys[0]).post(fields)
+            Call::new("lock a member of a pool", "acquire-any").post(body)
+        } else {
+            fields["place"] = places.first().map(|place| place.token.as_str()).into();
+            let is_election = need == Need::Leadership;
+            let route = if is_election { "elections/KEY/campaign" } else { "locks/KEY/acquire" };
+            Call::for_key("lock", route, &keys[0]).post(fields)
+        };
+        call.wait = wait;
+        call
     }
+
+    /// Takes over a hold by its token, or returns `None` if it has ended. Dropping the lease leaves
+    /// the hold to expire, because the token's sender may still use it.
+    pub async fn adopt(&self, key: &Key, fence: Fence, token: &str) -> Result<Option<Lease>> {
+        let ttl = Grant::from_token(key.clone(), token)?.ttl();
+        let timing = Timing::new(ttl)
+            .map_err(|error| Error::new(ErrorKind::Invalid, "adopt", error.to_string()))?;
+        let (call, until) = (lease::renewal(key, token), clock::now() + RETRY_TIMEOUT);
+        let reply = match self.shared.gateways.send_with_retries::<Renewal>(&call, until).await {
+            Err(fault) if fault.problem.has_kind(Kind::Lost) => return Ok(None),
+            outcome => outcome?,
+        };
+        let mut ticket =
+            Ticket::new(&self.shared, key.clone(), token.into(), (RELEASE_ROUTE, None));
+        ticket.keep();
+        Ok(Some(Lease::new(ticket, timing, fence, reply.deadline().min(reply.sent + ttl))))
+    }
+}
+
+fn as_within(lease: &Lease) -> Within {
+    Within { key: lease.key().to_string(), fence: lease.fence().get() }
+}
+
+/// The first key in sorted order that is not held yet.
+fn first_missing<'a>(
+    wanted: &'a [(Key, LockRequest)],
+    held: &BTreeMap<Key, Lease>,
+) -> Option<&'a (Key, LockRequest)> {
+    wanted.iter().filter(|(key, _)| !held.contains_key(key)).min_by_key(|(key, _)| key)
+}
+
+/// Updates the caller's places after a request. Dropping an old place releases it, which must not
+/// happen if it has been granted, or if the response has replaced it.
+fn replace_places(places: &mut Vec<Ticket>, returned: Vec<Ticket>, step: &Result<Step<Lease>>) {
+    if returned.is_empty() && step.as_ref().is_err_and(Error::is_transient) {
+        return;
+    }
+    let granted = if let Ok(Step::Done(lease)) = step { Some(lease.key()) } else { None };
+    for place in places.iter_mut() {
+        if granted == Some(&place.key) || !returned.is_empty() {
+            place.keep();
+        }
+    }
+    *places = returned;
 }
 
 /// Wraps the grant or the places in a response in tickets, so that they are released on drop.
 async fn adopt(
-    shared: Arc<Shared>,
+    remote: Remote,
     keys: Vec<Key>,
     need: Need,
     outcome: Result<Reply<Response>, Fault>,
 ) -> Progress {
     let ticket = |key: &str, token: String, route| {
         let key = keys.iter().find(|asked| asked.as_str() == key)?;
-        Some(Ticket::new(&shared, key.clone(), token, (route, None)))
+        Some(Ticket::new(&remote.shared, key.clone(), token, (route, None)))
     };
-    let (step, places) = match outcome.map(|reply| (reply.body, reply.sent)) {
+    let (step, places, deadlock) = match outcome.map(|reply| (reply.body, reply.sent)) {
         Ok((Response::Granted(grant), sent)) => {
             let route =
                 if need == Need::Leadership { "elections/KEY/resign" } else { RELEASE_ROUTE };
             let step = match ticket(&grant.key, grant.token.clone(), route) {
-                Some(ticket) => Ok(Step::Done(Lease::start(ticket, &grant, sent).await)),
-                None => Err(unreadable().into_error("lock").at(&shared.gateways.name)),
+                Some(it) => Ok(Step::Done(Lease::start(it, remote.timing, &grant, sent).await)),
+                None => Err(unreadable().into_error("lock").at(&remote)),
             };
-            (step, vec![])
+            (step, vec![], None)
         }
-        Ok((Response::Queued { key, place, rank, holder }, _)) => {
-            (Ok(Step::Queued(ahead(rank, holder))), vec![Place { key, token: place }])
+        Ok((Response::Queued { key, place, rank, holder, deadlock }, _)) => {
+            (Ok(Step::Queued(ahead(rank, holder))), vec![Place { key, token: place }], deadlock)
         }
         Ok((Response::QueuedForAny { places, holder }, _)) => {
-            (Ok(Step::Queued(ahead(None, holder))), places)
+            (Ok(Step::Queued(ahead(None, holder))), places, None)
         }
         Err(Fault { problem, .. }) if problem.has_kind(Kind::Held) => {
-            (Ok(Step::Busy(ahead(None, problem.holder))), vec![])
+            (Ok(Step::Busy(ahead(None, problem.holder))), vec![], None)
         }
         Err(Fault { error, problem }) => {
             let place = problem.place.map(|token| Place { key: keys[0].to_string(), token });
-            (Err(error), place.into_iter().collect())
+            (Err(error), place.into_iter().collect(), None)
         }
     };
-    (step, places.into_iter().filter_map(|it| ticket(&it.key, it.token, RELEASE_ROUTE)).collect())
+    let places = places.into_iter().filter_map(|it| ticket(&it.key, it.token, RELEASE_ROUTE));
+    Progress { step, places: places.collect(), deadlock }
 }

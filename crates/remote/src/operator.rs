@@ -10,10 +10,10 @@ use leasehold_operations::json::{self as json, History, Incidents, Pause, Why, m
 use leasehold_operations::{Ended, Kind, ListedKey};
 use leasehold_store::url::encode;
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
+use crate::call::{Call, unreadable};
 use crate::client::Remote;
-use crate::gateways::{Call, unreadable};
 use crate::lease::{self, RELEASE_ROUTE, RETRY_TIMEOUT, Renewal};
 
 /// The most keys that a gateway returns in one page.
@@ -27,22 +27,27 @@ pub const INSPECT_BATCH_SIZE: usize = 80;
 /// A hold that the store still has.
 #[derive(Debug, Clone, Copy)]
 pub struct HoldStatus {
+    /// The fencing token, if the store keeps it.
     pub fence: Option<Fence>,
-    /// `None` if the store does not report it.
+    /// The remaining time, or `None` if the store does not report it.
     pub left: Option<Duration>,
 }
 
+/// The jobs under a prefix.
 #[derive(Debug, Default, Deserialize)]
 pub struct JobList {
+    /// The jobs that were found.
     pub jobs: Vec<json::Job>,
     /// Why jobs may be missing.
     pub gaps: Vec<String>,
 }
 
-/// Whether a failed job may run again, and an explanation.
+/// The result of retrying a failed job.
 #[derive(Debug, Deserialize)]
 pub struct Retry {
+    /// Whether the job may run again.
     pub is_allowed: bool,
+    /// An explanation.
     pub detail: String,
 }
 
@@ -86,9 +91,26 @@ fn parties(all: Vec<json::Party>) -> Vec<Party> {
 }
 
 impl Remote {
+    /// Sends a request to a route in which `KEY` stands for the key, and returns the response
+    /// unchanged. A request with a `body` is a POST.
+    ///
+    /// `attempt` completes "could not …" in an error message. Only a request that `is_repeatable`
+    /// is sent again after it may have taken effect.
+    pub async fn forward(
+        &self,
+        (attempt, route): (&'static str, &str),
+        key: &Key,
+        body: Option<Value>,
+        is_repeatable: bool,
+    ) -> Result<Value> {
+        let mut call = body.into_iter().fold(Call::for_key(attempt, route, key), Call::post);
+        call.is_repeatable = is_repeatable;
+        self.get(call).await
+    }
+
     /// Returns the new deadline, or `None` if the hold has ended.
     pub async fn renew(&self, key: &Key, token: &str) -> Result<Option<Moment>> {
-        let call = Call::for_key("renew", "locks/KEY/renew", key).post(json!({ "token": token }));
+        let call = lease::renewal(key, token);
         match self
             .shared
             .gateways
@@ -101,6 +123,7 @@ impl Remote {
         }
     }
 
+    /// Reads a hold from the store, or returns `None` if it has ended.
     pub async fn check(&self, key: &Key, token: &str) -> Result<Option<HoldStatus>> {
         #[derive(Deserialize)]
         struct Standing {
@@ -124,11 +147,13 @@ impl Remote {
         Ok((left != Some(Duration::ZERO)).then_some(HoldStatus { fence, left }))
     }
 
+    /// Releases a hold by its token.
     pub async fn release(&self, key: &Key, token: &str) -> Result<Ended> {
         let call = Call::for_key("release", RELEASE_ROUTE, key).post(json!({ "token": token }));
         lease::release(&self.shared.gateways, &call, clock::now() + RETRY_TIMEOUT).await
     }
 
+    /// Lists the keys that have a holder or a waiter.
     pub async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         #[derive(Deserialize)]
         struct Page {
@@ -192,6 +217,7 @@ impl Remote {
         Ok((seen.lines.into_iter().map(Into::into).collect(), seen.is_complete))
     }
 
+    /// Explains what the holders and waiters of a key are waiting for.
     pub async fn why(&self, key: &Key) -> Result<Why> {
         let mut why: Why = self.get(Call::for_key("inspect", "locks/KEY/why", key)).await?;
         if why.is_complete.take() == Some(false) {
@@ -200,10 +226,12 @@ impl Remote {
         Ok(why)
     }
 
+    /// Lists the jobs under `prefix`.
     pub async fn jobs(&self, prefix: &str) -> Result<JobList> {
         self.get(Call::new("list the jobs", &format!("jobs?prefix={}", encode(prefix)))).await
     }
 
+    /// Returns the key's history, or the part of it from the first to the last time in `span`.
     pub async fn history(&self, key: &Key, span: Option<(Duration, Duration)>) -> Result<History> {
         let query = span.map(|(first, last)| {
             format!("?since_unix_ms={}&until_unix_ms={}", millis(first), millis(last))
@@ -241,6 +269,7 @@ impl Remote {
         Ok(parties(holders))
     }
 
+    /// Lifts a freeze, and returns whether there was one.
     pub async fn unfreeze(&self, key: &Key) -> Result<bool> {
         #[derive(Deserialize)]
         struct Unfrozen {
@@ -250,6 +279,7 @@ impl Remote {
         Ok(self.get::<Unfrozen>(call).await?.was_frozen)
     }
 
+    /// Pauses a job.
     pub async fn pause(&self, key: &Key, reason: &str, end: PauseEnd) -> Result<Pause> {
         let body = match end {
             PauseEnd::After(length) => json!({ "reason": reason, "for_ms": millis(length) }),
@@ -288,6 +318,7 @@ impl Remote {
         }
     }
 
+    /// Lets a failed job run again.
     pub async fn retry(&self, key: &Key, reason: &str, version: Option<&str>) -> Result<Retry> {
         let body = json!({ "reason": reason, "version": version });
         let mut call = Call::for_key("retry the job", "jobs/KEY/retry", key).post(body);

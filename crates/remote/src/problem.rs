@@ -4,15 +4,13 @@
 use std::time::Duration;
 
 use hyper::body::Bytes;
-use hyper::{Response, header};
+use hyper::{Response, StatusCode, header};
 use leasehold::{ErrorKind, Key};
 use leasehold_operations::Kind;
 use leasehold_store::error::QuarantineLeft;
 use leasehold_store::failure::{Failure, Sign};
 use serde::Deserialize;
 use serde_json::Value;
-
-use crate::address::TOKEN_VARIABLE;
 
 /// Problems that are not retried at another gateway. Any other may be specific to one gateway, or
 /// temporary.
@@ -42,6 +40,9 @@ pub(crate) struct Problem {
     pub(crate) decision: Option<Value>,
     #[serde(skip)]
     pub(crate) is_gateway_too_old: bool,
+    /// Whether there was an HTTP response at all.
+    #[serde(skip)]
+    pub(crate) has_response: bool,
 }
 
 impl Sign for Problem {}
@@ -80,8 +81,22 @@ impl Problem {
     }
 }
 
-/// Interprets an error response to a request about `key` that was sent with `token`.
-pub(crate) fn read(response: &Response<Bytes>, key: Option<&Key>, token: &str) -> Failure<Problem> {
+/// Whether a response tells the caller what to do. That includes the 409 for a job that does not
+/// run, and for an id that is done.
+pub(crate) fn is_decision(response: &Response<Bytes>) -> bool {
+    if response.status() != StatusCode::CONFLICT {
+        return response.status().is_success();
+    }
+    let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+    body["action"].is_string() || is_done(&body)
+}
+
+pub(crate) fn is_done(body: &Value) -> bool {
+    body["type"].as_str().is_some_and(|page| page.ends_with("/problems#done"))
+}
+
+/// Interprets an error response to a request about `key`.
+pub(crate) fn read(response: &Response<Bytes>, key: Option<&Key>) -> Failure<Problem> {
     let problem = serde_json::from_slice::<Problem>(response.body()).ok();
     let Some(problem) = problem.filter(|problem| problem.page.contains("/problems#")) else {
         return proxy_failure(response);
@@ -90,19 +105,10 @@ pub(crate) fn read(response: &Response<Bytes>, key: Option<&Key>, token: &str) -
     let known = FINAL_PROBLEMS.iter().find(|(kind, _)| problem.has_kind(*kind));
     let failure = match (known, response.status().as_u16()) {
         (Some((_, kind)), _) => Failure::new(*kind, without_context(detail, key)),
-        (_, 401) if token.is_empty() => {
-            let detail = format!("the gateway requires an access token. Set {TOKEN_VARIABLE}");
-            Failure::new(ErrorKind::Denied, detail)
-        }
-        (_, 401) => {
-            let detail = "the gateway rejected the access token. Check that its hash is in the \
-                          gateway's --tokens file";
-            Failure::new(ErrorKind::Denied, detail)
-        }
         _ if problem.reason.as_deref() == Some("corrupt") => {
             Failure::new(ErrorKind::Corrupt, detail)
         }
-        (_, 403 | 502) => Failure::new(ErrorKind::Denied, detail),
+        (_, 401 | 403 | 502) => Failure::new(ErrorKind::Denied, detail),
         _ if problem.has_kind(Kind::StoreAway) => {
             let failure = Failure::new(ErrorKind::Unavailable, detail);
             match quarantine(response, &problem) {

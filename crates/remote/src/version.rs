@@ -57,8 +57,8 @@ pub(crate) async fn explain(
 }
 
 async fn look_up(address: &Address, token: &str) -> Option<String> {
-    let connection = Connection::open(address).await.ok()?;
-    let response = connection.exchange("openapi.json", None, token).await.ok()?;
+    let mut connection = Connection::open(address).await.ok()?;
+    let response = connection.exchange(address, "openapi.json", None, Some(token)).await.ok()?;
     let description: Value = serde_json::from_slice(response.body()).ok()?;
     description["info"]["version"].as_str().map(str::to_owned)
 }

@@ -134,7 +134,7 @@ async fn request_permits(
         Source::Gateway(remote) => {
             let wait = args.wait.map_or(Duration::ZERO, WaitTime::as_duration);
             return remote
-                .take(&args.key, &request(args), wait, args.when_unavailable.into())
+                .take_or_time_out(&args.key, &request(args), wait, args.when_unavailable.into())
                 .await;
         }
     };

@@ -419,9 +419,8 @@ impl CommandRunner<'_> {
             Backend::Gateway(remote) => {
                 let fingerprint = payload.map(|payload| payload.fingerprint.clone());
                 let request = IdempotentRequest { keep_ms: Some(millis(args.keep)), fingerprint };
-                let attempt =
-                    || remote.begin_id(&args.key, &request, may_wait).inspect_err(observe);
-                let begun = IdempotencyKey::repeat(wait, attempt).await;
+                let waiter = Waiter::unobserved(self.settings.wait.as_duration());
+                let begun = remote.begin_id(&args.key, &request, &waiter, observe).await;
                 begun.map(|delivery| {
                     map_work(delivery, |work| IdempotentWork::Gateway(Box::new(work)))
                 })

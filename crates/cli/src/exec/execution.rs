@@ -160,7 +160,7 @@ impl CommandHold {
                     CommandEnd::CutShort => (None, None, None),
                     CommandEnd::NotStarted(code) => (None, Some(code.into()), None),
                 };
-                turn.end(RunEnd { ok, code, signal }).await
+                turn.end(RunEnd { ok, code, signal, failure_reason: None }).await
             }
         }
     }

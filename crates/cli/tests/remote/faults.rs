@@ -1,5 +1,5 @@
 //! Gateways that die, freeze or lose responses. `clients/cases/faults.table` has the cases
-//! that the CLI shares with Python and Node.
+//! that the CLI shares with the other clients.
 
 use std::fs;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -101,15 +101,17 @@ fn a_lost_response_is_not_reported_as_busy_or_lost() {
     let gateway = lab.gateway(&[]);
     let (proxy, url) = proxy_before(&gateway);
     proxy.drop_reply_to(b"/acquire ");
-    let done = lab.run_through(&url, &["run", "k", "--wait=8s", "--ttl=10m", "--", "true"]);
-    assert!(done.code == Some(69) && done.stderr.contains("a response was lost"), "{done:?}");
+    let done = lab.run_through(&url, &["run", "k", "--try", "--ttl=10m", "--", "echo", "ran"]);
+    assert_eq!((done.code, done.stdout.as_str()), (Some(0), "ran\n"), "{done:?}");
+    assert_eq!(lab.inspect("k")["holders"], serde_json::json!([]));
 
     let token = lab.run(&["acquire", "other", "--ttl=10m"]).json()["token"].clone();
     proxy.drop_reply_to(b"/release ");
     let done = lab.run_through(&url, &["release", "other", "--token", token.as_str().unwrap()]);
     assert!(done.code == Some(69) && done.stderr.contains("may have taken effect"), "{done:?}");
 
-    // A gateway that is down leaves no doubt.
+    // A gateway that is down does not hide a busy lock.
+    assert_eq!(lab.run(&["acquire", "k", "--ttl=10m"]).code, Some(0));
     let (down, url) = (Port::take(), gateway.url());
     let url = format!("http://127.0.0.1:{},{url}", down.number());
     assert_eq!(lab.run_through(&url, &["run", "k", "--try", "--", "true"]).code, Some(75));

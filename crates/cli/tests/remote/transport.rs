@@ -73,6 +73,27 @@ fn the_token_comes_from_a_variable_a_file_or_a_command() {
 }
 
 #[test]
+fn a_generated_token_is_sent_only_to_its_own_address() {
+    let lab = Lab::new();
+    let gateway = guarded(&lab, &entry("ci", TOKEN, "{ verbs = [\"acquire\"] }"));
+    let (url, state) = (gateway.url(), lab.path("own-state"));
+    let folder = state.join("leasehold/tokens");
+    fs::create_dir_all(&folder).unwrap();
+    let name = url.trim_start_matches("http://").replace(':', "-");
+    fs::write(folder.join(name), format!("{TOKEN}\n")).unwrap();
+    let state = ("XDG_STATE_HOME", state.to_str().unwrap());
+    for url in [url.clone(), url.replace("127.0.0.1", "localhost")] {
+        assert_eq!(run_with(&lab, &url, &[state]).code, Some(0));
+    }
+    assert_eq!(run_with(&lab, &url, &[state, ("LEASEHOLD_ACCESS_TOKEN", "other")]).code, Some(77));
+
+    let (elsewhere, heads) = server(|_, _| {});
+    assert_eq!(run_with(&lab, &format!("http://{elsewhere},{url}"), &[state]).code, Some(0));
+    let heads: Vec<_> = heads.try_iter().collect();
+    assert!(!heads.is_empty() && !heads.concat().contains(TOKEN), "{heads:?}");
+}
+
+#[test]
 fn https_passes_a_proxy_unless_no_proxy_names_the_host() {
     let lab = Lab::new();
     let made = Certificates::make(&lab.path("tls"));

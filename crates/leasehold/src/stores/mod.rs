@@ -217,8 +217,8 @@ fn without_prefix(url: &str, provider: Option<&CredentialsProvider>) -> Result<A
     }
     if matches!(scheme, "http" | "https") {
         let detail = "this is the address of a gateway or web server, not a store. The CLI and the \
-                      Python and Node clients can use a gateway (`leasehold serve`), but Rust, Go \
-                      and Java need the store's own URL. For a bucket, use \
+                      Python, Node, Go and Java clients can use a gateway (`leasehold serve`), but \
+                      Rust needs the store's own URL. For a bucket, use \
                       s3://BUCKET/PREFIX?endpoint=https://HOST, gs:// or az://";
         return Err(unsupported(detail.to_owned()));
     }

@@ -161,9 +161,9 @@ fn upward_uses(krate: &str) -> Vec<String> {
 
 #[test]
 fn modules_use_only_what_design_md_lists_below_them() {
-    let crates =
-        ["crates/store", "crates/register", "crates/leasehold", "crates/gateway", "crates/cli"];
-    let breaches: Vec<_> = crates.into_iter().flat_map(upward_uses).collect();
+    let crates = ["store", "register", "leasehold", "remote", "gateway", "cli"];
+    let breaches: Vec<_> =
+        crates.iter().flat_map(|it| upward_uses(&format!("crates/{it}"))).collect();
     assert_none(
         &breaches,
         "Move what is needed to a lower module, or correct the list in the crate's DESIGN.md.",
