@@ -1,5 +1,8 @@
 //! Parses a JSON request from a language client, and builds the future that handles it.
 
+#[cfg(feature = "gateway")]
+mod gateway;
+
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,6 +15,7 @@ use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Map, Value, json};
 
+use crate::backend::Backend;
 use crate::engine::{Engine, HoldOptions};
 use crate::fence::FileRequest;
 use crate::handles::Handles;
@@ -231,7 +235,49 @@ impl Call {
     /// Validates the request and returns its work. A release removes its hold from `handles`
     /// immediately.
     pub fn begin(mut self, handles: &Arc<Handles>) -> Result<Work> {
-        let engine = handles.engine(self.engine.unwrap_or(1))?;
+        let backend = handles.backend(self.engine.unwrap_or(1))?;
+        Ok(match self.op {
+            Operation::FenceCheck | Operation::FenceWrite => {
+                let (request, op) = (self.request::<FileRequest>()?, self.op);
+                Work::blocking(move || request.execute(matches!(op, Operation::FenceWrite)))
+            }
+            Operation::CredentialsWanted => {
+                // This long-lived request must not keep a dropped engine's connections open.
+                let callback = Arc::clone(backend.callback());
+                Work::of(async move { Ok(callback.next_request().await.into()) })
+            }
+            Operation::Credentials => {
+                backend.callback().respond(self.request()?);
+                Work::done(())
+            }
+            Operation::Metrics => Work::done(metrics::snapshot()),
+            Operation::Count => {
+                self.request::<CountRequest>()?.count(backend.metrics(), &parse_key(&self.key)?);
+                Work::done(())
+            }
+            Operation::Next => {
+                let events = handles.stream(required_id(self.stream, "stream")?)?;
+                Work::of(async move { events.next().await })
+            }
+            Operation::Unfollow => {
+                handles.unfollow(required_id(self.stream, "stream")?);
+                Work::done(())
+            }
+            Operation::Release
+            | Operation::Lost
+            | Operation::End
+            | Operation::Finish
+            | Operation::Proclaim
+            | Operation::Detach => self.operate_on_hold(handles, backend.is_for_parent())?,
+            _ => match &*backend {
+                Backend::Store(engine) => self.in_store(handles, Arc::clone(engine))?,
+                #[cfg(feature = "gateway")]
+                Backend::Gateway(gateway) => self.through_gateway(handles, Arc::clone(gateway))?,
+            },
+        })
+    }
+
+    fn in_store(mut self, handles: &Handles, engine: Arc<Engine>) -> Result<Work> {
         let key = std::mem::take(&mut self.key);
         let (options, wait) = (self.options(), millis(self.wait_ms));
         Ok(match self.op {
@@ -255,28 +301,6 @@ impl Call {
                     Box::pin(engine.idempotent(&key, &request, &options, wait)).await
                 }))
             }
-            Operation::Leader
-            | Operation::Jobs
-            | Operation::Retry
-            | Operation::Pause
-            | Operation::Resume
-            | Operation::Inspect
-            | Operation::History
-            | Operation::Break
-            | Operation::Rebalance
-            | Operation::Freeze
-            | Operation::CredentialsWanted
-            | Operation::Credentials
-            | Operation::Metrics
-            | Operation::Count
-            | Operation::Reset
-            | Operation::SimulateOutage
-            | Operation::EndOutage
-            | Operation::Unfreeze => self.operate(engine, key)?,
-            Operation::FenceCheck | Operation::FenceWrite => {
-                let (request, op) = (self.request::<FileRequest>()?, self.op);
-                Work::blocking(move || request.execute(matches!(op, Operation::FenceWrite)))
-            }
             Operation::Take => {
                 let (request, is_open) = (self.request()?, self.away == Some(Away::Open));
                 Work::of(async move { engine.take(&key, &request, is_open, wait).await })
@@ -287,20 +311,7 @@ impl Call {
             }),
             Operation::Events => Work::done(handles.follow(engine.events(&key)?)),
             Operation::Observe => Work::done(handles.follow(engine.observe(&key)?)),
-            Operation::Next => {
-                let events = handles.stream(required_id(self.stream, "stream")?)?;
-                Work::of(async move { events.next().await })
-            }
-            Operation::Unfollow => {
-                handles.unfollow(required_id(self.stream, "stream")?);
-                Work::done(())
-            }
-            Operation::Release
-            | Operation::Lost
-            | Operation::End
-            | Operation::Finish
-            | Operation::Proclaim
-            | Operation::Detach => self.operate_on_hold(handles, engine.for_parent)?,
+            _ => self.operate(engine, key)?,
         })
     }
 
@@ -337,23 +348,9 @@ impl Call {
                 Work::lasting(async move { engine.freeze(&key, &request).await })
             }
             Operation::Unfreeze => Work::of(async move { engine.unfreeze(&key).await }),
-            Operation::CredentialsWanted => {
-                // This long-lived request must not keep a dropped engine's connections open.
-                let callback = Arc::clone(&engine.callback);
-                Work::of(async move { Ok(callback.next_request().await.into()) })
-            }
-            Operation::Credentials => {
-                engine.callback.respond(self.request()?);
-                Work::done(())
-            }
             Operation::Reset => engine.reset().map(Work::done)?,
             Operation::SimulateOutage => engine.simulate_outage().map(Work::done)?,
             Operation::EndOutage => engine.end_outage(self.request()?).map(Work::done)?,
-            Operation::Metrics => Work::done(metrics::snapshot()),
-            Operation::Count => {
-                self.request::<CountRequest>()?.count(&engine.metrics, &parse_key(&key)?);
-                Work::done(())
-            }
             _ => Work::of(async move { engine.inspect(&key).await }),
         })
     }
@@ -424,13 +421,7 @@ impl Call {
         key: String,
         options: HoldOptions,
     ) -> Result<Work> {
-        let is_plain = self.request.is_empty();
-        let request = if is_plain { LockRequest::default() } else { self.request()? };
-        if request.place.is_some() || request.on_deadlock == Some(OnDeadlock::Tell) {
-            let detail = "`place`, and `tell` for `on_deadlock`, are only supported by a gateway. \
-                          Remove the option";
-            return Err(Problem::invalid(detail));
-        }
+        let request = self.lock_request()?;
         let outer = self.outer(handles);
         let (keys, wait) = (self.keys, millis(self.wait_ms));
         Ok(match self.op {
@@ -449,6 +440,17 @@ impl Call {
                 Ok(Reply::Holds(vec![engine.acquire(&key, &request, outer, &options, wait).await?]))
             }),
         })
+    }
+
+    fn lock_request(&mut self) -> Result<LockRequest> {
+        let is_plain = self.request.is_empty();
+        let request = if is_plain { LockRequest::default() } else { self.request()? };
+        if request.place.is_some() || request.on_deadlock == Some(OnDeadlock::Tell) {
+            let detail = "`place`, and `tell` for `on_deadlock`, are only supported by a gateway's \
+                          HTTP API. Remove the option";
+            return Err(Problem::invalid(detail));
+        }
+        Ok(request)
     }
 
     /// Parses the operation-specific fields, treating `null` as absent.

@@ -85,6 +85,21 @@ pub struct EngineOptions {
     pub metric_keys: Vec<String>,
 }
 
+impl EngineOptions {
+    pub(crate) fn check(&self) -> Result<()> {
+        if self.response_timeout == Some(Duration::ZERO) {
+            return Err(Problem::invalid("the response timeout must be at least one millisecond"));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the default owner name of `client`, with the parent's process id instead of ours.
+pub(crate) fn name_of_parent(client: &Client) -> String {
+    let [own, parent] = [process::id(), parent_id()].map(|id| format!(":{id}"));
+    client.owner().replacen(&own, &parent, 1)
+}
+
 /// A handle to one store, whose connections all calls share.
 #[derive(Debug)]
 pub struct Engine {
@@ -117,9 +132,7 @@ impl Engine {
     /// Creates an engine for the store at `url`, without performing any I/O.
     pub fn open(url: &str, options: &EngineOptions) -> Result<Self> {
         let EngineOptions { history, linger, response_timeout, for_parent, .. } = *options;
-        if response_timeout == Some(Duration::ZERO) {
-            return Err(Problem::invalid("the response timeout must be at least one millisecond"));
-        }
+        options.check()?;
         let demand =
             options.demand.as_deref().map(str::parse).transpose()?.unwrap_or(Properties::NONE);
         crate::metrics::prepare();
@@ -242,8 +255,7 @@ impl Engine {
         if let Some(owner) = &options.owner {
             builder = builder.owner(owner);
         } else if self.for_parent {
-            let [own, parent] = [process::id(), parent_id()].map(|id| format!(":{id}"));
-            builder = builder.owner(&self.reader.owner().replacen(&own, &parent, 1));
+            builder = builder.owner(&name_of_parent(&self.reader));
         }
         if let Some(max_hold) = options.max_hold {
             builder = builder.max_hold(max_hold);

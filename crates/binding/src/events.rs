@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use leasehold::{Moment, clock};
+use leasehold::{Key, Moment, clock};
 use leasehold_operations::{Event, Watch};
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
@@ -20,10 +20,34 @@ pub struct Events(Mutex<Feed>);
 
 #[derive(Debug)]
 struct Feed {
-    watch: Watch,
-    pending: VecDeque<Event>,
-    next_poll: Moment,
+    key: Key,
+    source: Source,
+    pending: VecDeque<Value>,
     is_failing: bool,
+}
+
+#[derive(Debug)]
+enum Source {
+    /// A watch on the store, and the time of its next poll.
+    Store(Watch, Moment),
+    #[cfg(feature = "gateway")]
+    Gateway(Box<leasehold_remote::RemoteEvents>),
+}
+
+impl Source {
+    /// Waits for the next events. There may be none. Cancel safe.
+    async fn next(&mut self) -> leasehold::Result<Vec<Value>> {
+        match self {
+            Self::Store(watch, next_poll) => {
+                tokio::time::sleep(next_poll.since(clock::now())).await;
+                let polled = with_timeout(ANSWER, watch.look()).await;
+                *next_poll = clock::now() + POLL_INTERVAL;
+                Ok(polled?.iter().map(|event| json!(event)).collect())
+            }
+            #[cfg(feature = "gateway")]
+            Self::Gateway(events) => Ok(vec![events.next().await?]),
+        }
+    }
 }
 
 impl Engine {
@@ -40,25 +64,30 @@ impl Engine {
 
 impl Events {
     fn of(watch: Watch) -> Self {
-        let (pending, next_poll) = (VecDeque::new(), Moment::ORIGIN);
-        Self(Mutex::new(Feed { watch, pending, next_poll, is_failing: false }))
+        Self::new(watch.key.clone(), Source::Store(watch, Moment::ORIGIN))
+    }
+
+    #[cfg(feature = "gateway")]
+    pub(crate) fn of_gateway(key: Key, events: leasehold_remote::RemoteEvents) -> Self {
+        Self::new(key, Source::Gateway(Box::new(events)))
+    }
+
+    fn new(key: Key, source: Source) -> Self {
+        Self(Mutex::new(Feed { key, source, pending: VecDeque::new(), is_failing: false }))
     }
 
     /// Waits for the next event. A transient error is reported as a `trouble` event. Cancel safe.
     pub async fn next(&self) -> Result<Value> {
         let feed = &mut *self.0.lock().await;
         loop {
-            if let Some(event) = feed.pending.pop_front() {
-                let mut answer = json!(event);
-                if event.event == "leads" {
+            if let Some(mut event) = feed.pending.pop_front() {
+                if event["event"] == "leads" && event.get("fence").is_none() {
                     // Unlike the gateway, the engine reports an unknown term as `null`.
-                    answer["fence"] = event.fence.into();
+                    event["fence"] = Value::Null;
                 }
-                return Ok(answer);
+                return Ok(event);
             }
-            tokio::time::sleep(feed.next_poll.since(clock::now())).await;
-            let polled = with_timeout(ANSWER, feed.watch.look()).await;
-            feed.next_poll = clock::now() + POLL_INTERVAL;
+            let polled = feed.source.next().await;
             let was_failing = std::mem::replace(&mut feed.is_failing, polled.is_err());
             match polled {
                 Ok(pending) => feed.pending.extend(pending),
@@ -66,7 +95,7 @@ impl Events {
                 Err(_) if was_failing => {}
                 Err(error) => {
                     let problem = Problem::from(error).answer();
-                    feed.pending.push_back(Event::trouble(&feed.watch.key, problem));
+                    feed.pending.push_back(json!(Event::trouble(&feed.key, problem)));
                 }
             }
         }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use foldhash::HashMap;
 use parking_lot::Mutex;
 
+use crate::backend::Backend;
 use crate::engine::Engine;
 use crate::events::Events;
 use crate::hold::Hold;
@@ -13,7 +14,7 @@ use crate::problem::{Problem, Result};
 /// Owns a client's engines, holds and streams, so that garbage collection never releases a hold.
 #[derive(Debug, Default)]
 pub struct Handles {
-    engines: Mutex<IdMap<Engine>>,
+    engines: Mutex<IdMap<Backend>>,
     holds: Mutex<IdMap<Hold>>,
     streams: Mutex<IdMap<Events>>,
 }
@@ -47,15 +48,27 @@ impl<T> IdMap<T> {
 impl Handles {
     /// Registers an engine permanently, and returns its id.
     pub fn add_engine(&self, engine: Engine) -> i64 {
-        self.engines.lock().add(engine)
+        self.add_backend(Backend::Store(Arc::new(engine)))
     }
 
     /// Looks up an engine by id.
     pub fn engine(&self, number: i64) -> Result<Arc<Engine>> {
+        match &*self.backend(number)? {
+            Backend::Store(engine) => Ok(Arc::clone(engine)),
+            #[cfg(feature = "gateway")]
+            Backend::Gateway(_) => Err(Problem::invalid("this client uses a gateway")),
+        }
+    }
+
+    pub(crate) fn add_backend(&self, backend: Backend) -> i64 {
+        self.engines.lock().add(backend)
+    }
+
+    pub(crate) fn backend(&self, number: i64) -> Result<Arc<Backend>> {
         self.engines.lock().get(number)
     }
 
-    pub(crate) fn engines(&self) -> Vec<Arc<Engine>> {
+    pub(crate) fn backends(&self) -> Vec<Arc<Backend>> {
         self.engines.lock().all.values().cloned().collect()
     }
 
@@ -71,6 +84,11 @@ impl Handles {
     /// Looks up a hold by id. Fails if a call has already released it.
     pub fn hold(&self, number: i64) -> Result<Arc<Hold>> {
         self.holds.lock().get(number)
+    }
+
+    #[cfg(feature = "gateway")]
+    pub(crate) fn holds_on(&self, key: &str) -> Vec<Arc<Hold>> {
+        self.holds.lock().all.values().filter(|hold| hold.key() == key).cloned().collect()
     }
 
     pub(crate) fn has_hold(&self, number: i64) -> bool {

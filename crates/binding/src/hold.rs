@@ -1,15 +1,21 @@
 //! `Hold`, the one type that language clients use for a lock, leadership, job run or idempotency
 //! key, and `Reply`, the result of a call.
 
+#[cfg(feature = "gateway")]
+pub(crate) mod remote;
+
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use leasehold::{Client, Fence, Grant, Guard, Key, Leader, OuterHold, Processing, Released, Turn};
 use leasehold_operations::RunInfo;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
+#[cfg(feature = "gateway")]
+use self::remote::RemoteHold;
 use crate::adopted::{Adopted, forget_later};
 use crate::problem::{Problem, Result, with_timeout};
 
@@ -54,25 +60,47 @@ pub(crate) enum HoldKind {
     Leader(Arc<Leader>),
     Turn(Box<Turn>),
     Processing(Box<Processing>),
+    #[cfg(feature = "gateway")]
+    Remote(Box<RemoteHold>),
+}
+
+/// What renews a hold, and knows its deadline.
+enum Renewer<'a> {
+    Guard(&'a Guard),
+    Adopted(&'a Adopted),
+    #[cfg(feature = "gateway")]
+    Lease(&'a leasehold_remote::Lease),
 }
 
 impl HoldKind {
-    fn with_guard<T>(
-        &self,
-        guard: impl FnOnce(&Guard) -> T,
-        adopted: impl FnOnce(&Adopted) -> T,
-    ) -> T {
+    fn renewer(&self) -> Renewer<'_> {
         match self {
-            Self::Lock(own, _) | Self::Detached(own, _) => guard(own),
-            Self::Leader(leader) => guard(leader.guard()),
-            Self::Turn(turn) => guard(turn.guard()),
-            Self::Processing(work) => guard(work.guard()),
-            Self::Adopted(own, _) => adopted(own),
+            Self::Lock(guard, _) | Self::Detached(guard, _) => Renewer::Guard(guard),
+            Self::Leader(leader) => Renewer::Guard(leader.guard()),
+            Self::Turn(turn) => Renewer::Guard(turn.guard()),
+            Self::Processing(work) => Renewer::Guard(work.guard()),
+            Self::Adopted(adopted, _) => Renewer::Adopted(adopted),
+            #[cfg(feature = "gateway")]
+            Self::Remote(remote) => Renewer::Lease(remote.lease()),
         }
     }
 
     fn remaining(&self) -> Duration {
-        self.with_guard(Guard::remaining, Adopted::remaining)
+        match self.renewer() {
+            Renewer::Guard(guard) => guard.remaining(),
+            Renewer::Adopted(adopted) => adopted.remaining(),
+            #[cfg(feature = "gateway")]
+            Renewer::Lease(lease) => lease.remaining(),
+        }
+    }
+
+    fn cancellation(&self) -> CancellationToken {
+        match self.renewer() {
+            Renewer::Guard(guard) => guard.cancellation(),
+            Renewer::Adopted(adopted) => adopted.cancellation(),
+            #[cfg(feature = "gateway")]
+            Renewer::Lease(lease) => lease.cancellation(),
+        }
     }
 
     async fn release(self) -> leasehold::Result<Released> {
@@ -82,6 +110,8 @@ impl HoldKind {
             Self::Adopted(adopted, _) => Box::pin(adopted.release()).await,
             Self::Turn(turn) => Box::pin(give_up(*turn)).await,
             Self::Processing(work) => Box::pin(work.release()).await,
+            #[cfg(feature = "gateway")]
+            Self::Remote(remote) => Box::pin(remote.release(MAX_PARENT_SKEW)).await,
             Self::Leader(leader) => match Arc::into_inner(leader) {
                 Some(leader) => Box::pin(leader.resign()).await,
                 // The `proclaim` in progress resigns when it drops the last reference.
@@ -151,8 +181,13 @@ impl Hold {
     /// [`Engine::acquire`](crate::Engine::acquire), or `None` after its release.
     #[must_use]
     pub fn as_outer(&self) -> Option<OuterHold> {
-        let adopted = |_: &Adopted| OuterHold::new(self.key.clone(), Fence::new(self.fence));
-        self.kind.lock().as_ref().map(|kind| kind.with_guard(|guard| guard.into(), adopted))
+        let by_fence = || OuterHold::new(self.key.clone(), Fence::new(self.fence));
+        self.kind.lock().as_ref().map(|kind| match kind.renewer() {
+            Renewer::Guard(guard) => guard.into(),
+            Renewer::Adopted(_) => by_fence(),
+            #[cfg(feature = "gateway")]
+            Renewer::Lease(_) => by_fence(),
+        })
     }
 
     /// Returns the time until the hold is lost unless a renewal succeeds, or zero if it is lost or
@@ -167,8 +202,7 @@ impl Hold {
     /// Drop it when the hold is released. Otherwise it would wait forever, or report a loss that
     /// belongs to the next task holding the key.
     pub fn lost(&self) -> impl Future<Output = ()> + Send + use<> {
-        let token = |kind: &HoldKind| kind.with_guard(Guard::cancellation, Adopted::cancellation);
-        let token: Option<CancellationToken> = self.kind.lock().as_ref().map(token);
+        let token = self.kind.lock().as_ref().map(HoldKind::cancellation);
         async move {
             if let Some(token) = token {
                 token.cancelled().await;
@@ -215,6 +249,10 @@ impl Hold {
     /// Turns a job run into a plain lock, so that releasing it is recorded as a crash. If the run
     /// were given up instead, a job that kills its process every time would be retried forever.
     pub(crate) fn abandon_run(&self) {
+        #[cfg(feature = "gateway")]
+        if let Some(remote) = self.take_remote() {
+            *self.kind.lock() = Some(HoldKind::Remote(Box::new(remote.abandon_run())));
+        }
         if let Some(turn) = self.take_turn() {
             *self.kind.lock() = Some(HoldKind::Lock(turn.into_guard(), None));
         }
@@ -235,11 +273,16 @@ impl Hold {
         ok: Option<bool>,
         code: Option<i32>,
         failure_reason: Option<&str>,
-    ) -> Result<impl Future<Output = Result<()>> + Send + use<>> {
+    ) -> Result<BoxFuture<'static, Result<()>>> {
+        #[cfg(feature = "gateway")]
+        if let Some(remote) = self.take_remote() {
+            let ending = remote.end((ok, code, failure_reason), MAX_PARENT_SKEW);
+            return ending.map_err(|remote| self.put_back(remote, "job run"));
+        }
         let turn = self.take_turn().ok_or_else(|| self.wrong_kind("job run"))?;
         turn.set_failure_reason(failure_reason.unwrap_or_default());
         let key = self.key.clone();
-        Ok(async move {
+        Ok(Box::pin(async move {
             match ok {
                 Some(ok) => Ok(turn.end(ok, code).await?),
                 None if with_timeout(RELEASE_TIMEOUT, give_up(*turn)).await? == Released::Held => {
@@ -247,20 +290,22 @@ impl Hold {
                 }
                 None => Err(Problem::lost(&key)),
             }
-        })
+        }))
     }
 
     /// Records that an idempotency key's work is done, and releases the hold. Any other kind of
     /// hold is rejected immediately and stays held.
-    pub fn finish(
-        &self,
-        result: Option<String>,
-    ) -> Result<impl Future<Output = Result<()>> + Send + use<>> {
+    pub fn finish(&self, result: Option<String>) -> Result<BoxFuture<'static, Result<()>>> {
+        #[cfg(feature = "gateway")]
+        if let Some(remote) = self.take_remote() {
+            let finishing = remote.finish(result);
+            return finishing.map_err(|it| self.put_back(it, "hold for an idempotency key"));
+        }
         let work = self.kind.lock().take_if(|kind| matches!(kind, HoldKind::Processing(_)));
         let Some(HoldKind::Processing(work)) = work else {
             return Err(self.wrong_kind("hold for an idempotency key"));
         };
-        Ok(async move { Ok(work.finish(result.as_deref()).await?) })
+        Ok(Box::pin(async move { Ok(work.finish(result.as_deref()).await?) }))
     }
 
     fn wrong_kind(&self, kind: &str) -> Problem {
@@ -272,6 +317,10 @@ impl Hold {
 
     /// Changes the leader's note.
     pub async fn proclaim(&self, note: &str) -> Result<()> {
+        #[cfg(feature = "gateway")]
+        if let Some(proclaiming) = self.proclaim_remotely(note) {
+            return Ok(proclaiming.await?);
+        }
         let leader = match &*self.kind.lock() {
             Some(HoldKind::Leader(leader)) => Some(Arc::clone(leader)),
             _ => None,
@@ -283,6 +332,12 @@ impl Hold {
     /// Stops renewing the hold, and returns a `FENCE:TOKEN` string for
     /// `Engine::adopt`. Must be called inside the runtime.
     pub fn detach(&self) -> Result<String> {
+        #[cfg(feature = "gateway")]
+        match self.take_remote().map(|remote| *remote) {
+            Some(RemoteHold::Detached(it)) => return Ok(format!("{}:{}", self.fence, it.detach())),
+            Some(other) => *self.kind.lock() = Some(HoldKind::Remote(Box::new(other))),
+            None => {}
+        }
         let mut kind = self.kind.lock();
         let (grant, client): (Grant, _) = match kind.take() {
             Some(HoldKind::Detached(guard, client)) => (guard.detach(), client),
@@ -300,5 +355,35 @@ impl Hold {
         let token = format!("{}:{}", self.fence, grant.token());
         tokio::spawn(forget_later(client, grant));
         Ok(token)
+    }
+}
+
+#[cfg(feature = "gateway")]
+impl Hold {
+    fn take_remote(&self) -> Option<Box<RemoteHold>> {
+        let kind = self.kind.lock().take_if(|kind| matches!(kind, HoldKind::Remote(_)));
+        if let Some(HoldKind::Remote(remote)) = kind { Some(remote) } else { None }
+    }
+
+    /// Keeps a hold that turned out not to be of the `expected` kind, and returns the error.
+    fn put_back(&self, remote: Box<RemoteHold>, expected: &str) -> Problem {
+        *self.kind.lock() = Some(HoldKind::Remote(remote));
+        self.wrong_kind(expected)
+    }
+
+    fn proclaim_remotely(
+        &self,
+        note: &str,
+    ) -> Option<impl Future<Output = leasehold::Result<()>> + use<>> {
+        let kind = self.kind.lock();
+        let HoldKind::Remote(remote) = kind.as_ref()? else { return None };
+        matches!(**remote, RemoteHold::Leader(_)).then(|| remote.lease().proclaim(note))
+    }
+
+    /// Signals the loss of a gateway's hold that this process has broken.
+    pub(crate) fn mark_broken(&self) {
+        if let Some(HoldKind::Remote(remote)) = &*self.kind.lock() {
+            remote.lease().mark_broken();
+        }
     }
 }

@@ -11,12 +11,15 @@
 //! This is an internal crate with no stable API.
 
 mod adopted;
+mod backend;
 mod call;
 mod credentials;
 mod dispatcher;
 mod engine;
 mod events;
 pub mod fence;
+#[cfg(feature = "gateway")]
+mod gateway;
 mod gathering;
 mod handles;
 mod hold;

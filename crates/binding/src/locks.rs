@@ -51,9 +51,7 @@ impl Engine {
         wait: Option<Duration>,
     ) -> Result<Vec<Hold>> {
         if options.detached {
-            return Err(Problem::invalid(
-                "`detached` does not support multiple keys. Acquire each key separately",
-            ));
+            return Err(detached_all());
         }
         let named: Vec<_> = keys.iter().map(String::as_str).collect();
         let client = self.client_for_claim(&named, options).await?;
@@ -92,10 +90,7 @@ impl Engine {
     /// ended.
     pub(crate) async fn adopt(&self, key: &str, token: &str) -> Result<Hold> {
         let key = parse_key(key)?;
-        let parts = token.split_once(':').and_then(|(fence, of)| Some((fence.parse().ok()?, of)));
-        let (fence, token) = parts.ok_or_else(|| {
-            Problem::invalid("invalid token. Pass the unmodified token from `detach`")
-        })?;
+        let (fence, token) = parse_handover(token)?;
         let grant = Grant::from_token(key.clone(), token)?;
         let adopted = Adopted::begin(self.reader.clone(), grant).await?;
         Ok(Hold::new(key, fence, HoldKind::Adopted(adopted, self.reader.clone())))
@@ -193,6 +188,16 @@ pub(crate) async fn wait_first<T>(
 
 pub(crate) fn first_cause(wait_failure: Option<Error>, attempt_failure: Error) -> Problem {
     wait_failure.filter(|_| attempt_failure.is_transient()).unwrap_or(attempt_failure).into()
+}
+
+pub(crate) fn detached_all() -> Problem {
+    Problem::invalid("`detached` does not support multiple keys. Acquire each key separately")
+}
+
+/// Splits the result of [`Hold::detach`] into the fencing token and the hold's token.
+pub(crate) fn parse_handover(token: &str) -> Result<(u64, &str)> {
+    let parts = token.split_once(':').and_then(|(fence, of)| Some((fence.parse().ok()?, of)));
+    parts.ok_or_else(|| Problem::invalid("invalid token. Pass the unmodified token from `detach`"))
 }
 
 pub(crate) fn parse_key(key: &str) -> Result<Key> {

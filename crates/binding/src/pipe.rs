@@ -1,5 +1,5 @@
 //! Implements `leasehold pipe`, the child process through which the Java and Go clients reach a
-//! store. It exchanges JSON lines with its parent, as specified in `docs/pipe.md`.
+//! store or its gateways. It exchanges JSON lines with its parent, as specified in `docs/pipe.md`.
 
 mod lines;
 mod watchdog;
@@ -19,10 +19,11 @@ use tokio::io::{AsyncRead, AsyncWrite, BufReader};
 
 use self::lines::{MAX_REQUEST_SIZE, Outbox, Read};
 use self::watchdog::{GrantedHold, HoldWatchdog};
+use crate::backend::Backend;
 use crate::call::{Call, read};
 use crate::credentials::CredentialsOptions;
 use crate::dispatcher::Dispatcher;
-use crate::engine::{Engine, EngineOptions};
+use crate::engine::EngineOptions;
 use crate::hold::Reply;
 use crate::log;
 use crate::problem::{Problem, Result};
@@ -271,9 +272,9 @@ impl Pipe {
                  release build of `leasehold`, or to one built with the `all-stores` feature"
             )));
         }
-        let engine = Engine::open(&url, &options)?;
-        let answer = json!({ "protocol": PROTOCOL, "version": version, "store": engine.name() });
-        self.dispatcher.handles.add_engine(engine);
+        let backend = Backend::open(&url, &options)?;
+        let answer = json!({ "protocol": PROTOCOL, "version": version, "store": backend.name() });
+        self.dispatcher.handles.add_backend(backend);
         Ok(answer)
     }
 

@@ -212,8 +212,11 @@ impl Cache {
     }
 }
 
+/// The key that health checks read, both here and in the Spring starter.
+pub(crate) const PROBE_KEY: &str = "leasehold-readyz";
+
 fn probe_key() -> leasehold::Result<Key> {
-    Key::new("leasehold-readyz")
+    Key::new(PROBE_KEY)
         .map_err(|error| Error::new(ErrorKind::Invalid, "query the store", error.to_string()))
 }
 

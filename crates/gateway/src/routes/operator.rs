@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use utoipa::ToSchema;
 
+use crate::cache::PROBE_KEY;
 use crate::gateway::Gateway;
 use crate::holds::leases;
 use crate::problem::{Kind, Problem};
@@ -66,7 +67,10 @@ pub(crate) async fn inspect(
     Name(key): Name,
     Params(Extent { most }): Params<Extent>,
 ) -> Result<Json<Inspection>, Problem> {
-    caller.require(Verb::Read, &key)?;
+    // An application's health check must work with a token that only covers its own keys.
+    if key.as_str() != PROBE_KEY {
+        caller.require(Verb::Read, &key)?;
+    }
     let show = |party: &leasehold::Party, is_holder: bool| {
         let lease = if is_holder { gateway.sessions.lease_of(party) } else { None };
         leases::to_json(party, lease).with_id(public_id(party))
