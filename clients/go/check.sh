@@ -30,6 +30,7 @@ gofmt -d . ../corpus/go ../mixed ../../docs/examples/go | (! grep '')
 go vet . ./idempotency ./internal/...
 go vet ../mixed/contender.go
 go vet ../mixed/runs/runner.go
+go vet ../mixed/faults/runner.go
 # vet compiles the dependencies only for their types, and go-redis is large.
 go -C bench vet -gcflags='github.com/...=-N -l -dwarf=false' .
 staticcheck . ./idempotency ./internal/...

@@ -2,7 +2,7 @@
 # Java, Go, Python, Node and `leasehold run` compete for one key in SQLite, Redis and PostgreSQL.
 # judge.py kills and pauses them. Before this, each front end plays the rows of ../cases/runs.table.
 # With arguments, only those rows are played whose text or front end has each of them.
-# The CLI, Python and Node then play ../cases/faults.table. `check.sh faults [WORD…]` plays only that.
+# The CLI and the four clients then play ../cases/faults.table. `check.sh faults [WORD…]` plays only that.
 # At the end comes a short run of bank/judge.py. `check.sh bank [TRANSFERS]` runs only the bank.
 # It uses the files of `cargo build --workspace --all-features`.
 set -euo pipefail
@@ -60,6 +60,11 @@ build_contenders() {
     javac -d "$work/java" -cp "$sources" clients/mixed/Contender.java clients/mixed/runs/Runner.java
 }
 
+build_fault_runners() {
+    (cd clients/go && CGO_ENABLED=1 go build -race -o "$work/fault-runner" "$root/clients/mixed/faults/runner.go")
+    javac -J-XX:TieredStopAtLevel=1 -d "$work/java" -cp "$work/java:clients/java/src/main/java" clients/mixed/faults/FaultRunner.java
+}
+
 start_redis() {
     local port
     port=$(free_port)
@@ -107,6 +112,7 @@ run_bank() { # run_bank [TRANSFERS]
 }
 
 if [[ ${1-} == faults ]]; then
+    build_fault_runners
     cd "$work"
     start_redis
     XDG_CONFIG_HOME=$work python3 -B "$root/clients/mixed/faults/play.py" "$redis" "${@:2}"
@@ -114,6 +120,7 @@ if [[ ${1-} == faults ]]; then
 fi
 install_clients
 [[ ${1-} == bank ]] || build_contenders
+(($# > 0)) || build_fault_runners
 [[ ${1-bank} != bank ]] || build_bank
 cd "$work"
 export XDG_CONFIG_HOME=$work

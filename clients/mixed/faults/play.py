@@ -1,6 +1,7 @@
-"""Plays each row of faults.table on the CLI, Python and Node. Arguments: STORE [WORD…]
+"""Plays each row of faults.table on the CLI and the four clients. Arguments: STORE [WORD…]
 
-It writes to the current folder, and needs root. LEASEHOLD_PROGRAM is the CLI and the gateway.
+It needs root, and runs in the folder into which ../check.sh has built the Go and Java runners.
+LEASEHOLD_PROGRAM is the CLI, the gateway and the child process of those runners.
 LEASEHOLD_CHECKOUT selects the Python and Node clients of another release.
 
 A runner gets the arguments ADDRESSES CALL KEY SCRIPT OPTIONS. It runs the shell script as its work,
@@ -18,10 +19,13 @@ from scene import PROGRAM, TIED, Scene, eventually
 
 HERE = pathlib.Path(__file__).absolute().parent
 CLIENTS = pathlib.Path(os.environ.get("LEASEHOLD_CHECKOUT", HERE.parents[2])) / "clients"
+JVM_FLAGS = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
 RUNNERS = {
     "CLI": [sys.executable, "-S", HERE / "cli.py"],
     "Python": ["env", f"PYTHONPATH={CLIENTS}/python", sys.executable, "-B", HERE / "runner.py"],
     "Node": ["node", HERE / "runner.mjs", CLIENTS / "node/leasehold-client.mjs"],
+    "Go": ["env", "GORACE=atexit_sleep_ms=0", "./fault-runner"],
+    "Java": ["java", *JVM_FLAGS, "-cp", "java", "FaultRunner"],
 }
 
 

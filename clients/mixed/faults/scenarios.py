@@ -4,6 +4,8 @@ A `sleep` here is the fault itself: a delay, or the length of an outage.
 """
 
 import itertools
+import json
+import math
 import ssl
 import subprocess
 import threading
@@ -147,17 +149,26 @@ def delayed_first_request(scene):
     scene.proxy.rule = rule
     holder, client = scene.rival(), scene.client(ttl=TTL, wait=80)
     scene.until_waiting()
-    threading.Thread(target=delayed[0].forward, daemon=True).start()
-    eventually(lambda: ("acquire", 409) in [it[1:] for it in scene.proxy.log], "the supersession")
+    status, _ = delayed[0].shorten_wait().forward()
+    assert (status, len(scene.line()["waiters"])) == (202, 1), "it did not get the same place"
     holder.finish()
     return client.outcome()
 
 
-def same_owner_newer(scene):
-    scene.proxy.rule = lambda _: scene.proxy.heal() or (502, "")
-    holder, older = scene.rival(), scene.client(wait=80, owner="ci")
+def newer_twin(scene, is_forwarded=False, is_named=False):
+    """The older caller's first request gets no response, and a caller with its name follows."""
+
+    def rule(request):
+        scene.proxy.heal()
+        if is_forwarded:
+            request.shorten_wait().forward()
+        return 502, ""
+
+    same = {"owner": "ci"} if is_named else {"around": TWIN}
+    scene.proxy.rule = rule
+    holder, older = scene.rival(), scene.client(wait=80, **same)
     scene.until_waiting()
-    newer = scene.client(via=scene.direct, wait=80, owner="ci")
+    newer = scene.client(via=scene.direct, wait=80, **same)
     eventually(lambda: older.has_ended() or newer.has_ended(), "a loser")
     holder.finish()
     assert newer.outcome() == "ran", f"the newer caller was {newer.outcome()}"
@@ -274,11 +285,34 @@ def lose(scene, is_wanted, count=1):
     scene.proxy.rule = rule
 
 
+def without_leftovers(scene, client):
+    """The client's outcome. Its TTL must outlast the test, so that no lease expires."""
+    outcome = client.outcome()
+    eventually(lambda: not scene.leasehold("ls", f"{scene.key}/").stdout, "the other keys")
+    assert not scene.line()["holders"], f"{outcome}, but the key is still held"
+    if scene.call == "job":
+        job = json.loads(scene.leasehold("history", scene.key, "--json").stdout)
+        assert all(run["state"] != "died" for run in job["runs"]), job
+    return outcome
+
+
 def lost_grants(scene, count=1, has_second_address=False):
     lose(scene, lambda _, response: grant_in(response), count)
     via = scene.proxy.url + f",{scene.direct}" * has_second_address
-    ttl = TTL if scene.call == "job" else 600
-    return scene.client(via=via, ttl=ttl, wait=80 * (count > 1)).outcome()
+    return without_leftovers(scene, scene.client(via=via, ttl=600, wait=80 * (count > 1)))
+
+
+def every_grant_lost(scene):
+    lose(scene, lambda _, response: grant_in(response), math.inf)
+    return scene.client(ttl=600).outcome()
+
+
+def lost_grant_of_a_waiter(scene):
+    lose(scene, lambda _, response: grant_in(response))
+    holder, client = scene.rival(), scene.client(ttl=600, wait=80)
+    scene.until_waiting()
+    holder.finish()
+    return without_leftovers(scene, client)
 
 
 def four_crashes(scene):
@@ -294,23 +328,32 @@ def repeated_request(scene):
         return request.forward()
 
     scene.proxy.rule = rule
-    return scene.client(ttl=TTL).outcome()
+    return without_leftovers(scene, scene.client(ttl=600))
 
 
-def twin_at_work(scene):
+def twin_at_work(scene, is_rejection_lost=False):
     scene.client(scene.WAITS, ttl=600, around=TWIN).began()
-    time.sleep(1)
+    lose(scene, lambda request, _: request.verb in CLAIMS, int(is_rejection_lost))
     return scene.client(ttl=600, around=TWIN).outcome()
 
 
-def same_owner_wins_a_race(scene):
+def twin_wins_a_race(scene, is_named=False):
+    """A caller with the same name gets the key while the client's request is on its way."""
+    same = {"owner": "worker"} if is_named else {"around": TWIN}
+
     def rule(request):
-        scene.proxy.heal()
-        scene.client(scene.WAITS, via=scene.direct, ttl=600, owner="worker").began()
+        if request.verb in CLAIMS:
+            has_arrived.set()
+            has_twin.wait(PATIENCE)
         return request.forward()
 
+    has_arrived, has_twin = threading.Event(), threading.Event()
     scene.proxy.rule = rule
-    return scene.client(ttl=600, owner="worker").outcome()
+    client = scene.client(ttl=600, **same)
+    has_arrived.wait(PATIENCE)
+    scene.client(scene.WAITS, via=scene.direct, ttl=600, **same).began()
+    has_twin.set()
+    return client.outcome()
 
 
 def lost_report(scene):
@@ -344,7 +387,9 @@ SCENARIOS = {
     "late grant, newer has run": late_grant,
     "long wait, cut, newer has run": cut_after_a_long_wait,
     "delayed first request": delayed_first_request,
-    "lost request, same owner newer": same_owner_newer,
+    "lost request, same owner newer": partial(newer_twin, is_named=True),
+    "lost request, newer twin": newer_twin,
+    "lost place, newer twin": partial(newer_twin, is_forwarded=True),
     "interrupted first runner": interrupted_first_runner,
     "interrupted first runner, nested": partial(interrupted_first_runner, is_nested=True),
     "failing releases": failing_releases,
@@ -357,10 +402,14 @@ SCENARIOS = {
     "lost grant": lost_grants,
     "lost grant, second address": partial(lost_grants, has_second_address=True),
     "four lost grants": partial(lost_grants, count=4),
+    "lost grant after a wait": lost_grant_of_a_waiter,
+    "every grant lost": every_grant_lost,
     "four crashes of twins": four_crashes,
     "repeated request": repeated_request,
     "twin at work": twin_at_work,
-    "same owner wins a race": same_owner_wins_a_race,
+    "twin at work, lost rejection": partial(twin_at_work, is_rejection_lost=True),
+    "twin wins a race": twin_wins_a_race,
+    "same owner wins a race": partial(twin_wins_a_race, is_named=True),
     "lost report": lost_report,
     "no gateway for the report": no_gateway_for_the_report,
     "lost release": lost_release,

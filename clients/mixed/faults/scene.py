@@ -14,7 +14,7 @@ PROGRAM = os.environ["LEASEHOLD_PROGRAM"]
 PATIENCE = 90.0  # seconds, on a busy machine
 TIED = ["setpriv", "--pdeathsig", "KILL"]
 #: Twins have the same host name and process id, as containers can.
-TWIN = ["unshare", "--pid", "--fork", "--kill-child"]
+TWIN = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
 NUMBERS = itertools.count()
 
 

@@ -30,6 +30,7 @@ KEYS = itertools.count()
 
 def front_ends(store, gateway):
     python, node = [sys.executable, "-W", "error"], ["node", "runner.mjs"]
+    java = ["java", "-XX:TieredStopAtLevel=1", "-cp", "java", "Runner"]
     return {
         "program": [*python, "protocols.py", "program", store],
         "pipe": [*python, "protocols.py", "pipe", store],
@@ -42,8 +43,10 @@ def front_ends(store, gateway):
         "python-async-http": [*python, "runner.py", "async", gateway],
         "node-native": [*node, store],
         "node-http": [*node, gateway],
-        "java": ["java", "-XX:TieredStopAtLevel=1", "-cp", "java", "Runner", store],
-        "go": ["./runner", store],
+        "java-native": [*java, store],
+        "java-http": [*java, gateway],
+        "go-native": ["./runner", store],
+        "go-http": ["./runner", gateway],
     }
 
 
