@@ -16,20 +16,30 @@ import (
 
 // The cases that cannot apply to Go, beside those whose name ends with "(gateway)".
 var inapplicable = map[string]string{
-	"settings of TLS are not ignored":     "the client speaks to no gateway, so it has no settings of TLS",
+	"settings of TLS are not ignored":     "the TLS settings are part of the address",
 	"an exit in a job counts by its code": "os.Exit runs no hook; TestAnExitInAJobCountsAsADeath has what happens instead",
 }
 
-// TestCases carries out ../cases in the native way. Its README.md says what the steps mean.
+// TestCases runs ../cases directly on the store. Its README.md says what the steps mean.
 func TestCases(t *testing.T) {
 	t.Parallel()
+	runCases(t, redisURL, nil)
+}
+
+func TestCasesThroughAGateway(t *testing.T) {
+	t.Parallel()
+	runCases(t, ownStore(t), startGateway(t, ownStore(t), "--no-auth"))
+}
+
+func runCases(t *testing.T, store string, through *gateway) {
 	skipped := 0
 	for _, file := range check(filepath.Glob("../cases/*.txt")) {
 		text := regexp.MustCompile(`(?m)^#.*\n`).ReplaceAllString(string(check(os.ReadFile(file))), "")
 		for _, paragraph := range strings.Split(strings.TrimSpace(text), "\n\n") {
 			lines := strings.Split(paragraph, "\n")
 			name, steps := lines[0], lines[1:]
-			if strings.HasSuffix(name, "(gateway)") {
+			// The child process renews each hold with a request of its own.
+			if strings.HasSuffix(name, "(gateway)") || through != nil && name == "one request renews many holds" {
 				continue
 			}
 			if inapplicable[name] != "" {
@@ -39,6 +49,7 @@ func TestCases(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				s := newStage(t)
+				s.store, s.gateway = store, through
 				// On a busy machine, the start of a child can outlast a lease of the case.
 				for _, client := range []string{"first", "second", "metered", "both", "detour", "astray"} {
 					if strings.Contains(strings.Join(steps, "\n"), " "+client+".") {

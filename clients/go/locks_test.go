@@ -189,7 +189,7 @@ func TestBadInputIsRefusedAndEndsNoHold(t *testing.T) {
 			t.Errorf("call %d: got %v", i, err)
 		}
 	}
-	want(t, errOf(Open(background, "http://"+redisAddr)), errors.ErrUnsupported)
+	want(t, errOf(Open(background, "gopher://"+redisAddr)), errors.ErrUnsupported)
 	want(t, h.Release(), nil)
 }
 

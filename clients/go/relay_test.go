@@ -6,9 +6,10 @@ import (
 	"testing"
 )
 
-// A relay passes TCP to the Redis server. It counts, freezes and refuses.
+// A relay passes TCP to the Redis server or a gateway. It counts, freezes and refuses.
 type relay struct {
 	address string
+	target  string
 	said    transcript
 
 	mu          sync.Mutex
@@ -20,9 +21,11 @@ type relay struct {
 	sockets     []net.Conn
 }
 
-func startRelay(t *testing.T, host string) *relay {
+func startRelay(t *testing.T, host string) *relay { return startRelayTo(t, host, redisAddr) }
+
+func startRelayTo(t *testing.T, host, target string) *relay {
 	listener := check(net.Listen("tcp", host+":0"))
-	r := &relay{address: listener.Addr().String()}
+	r := &relay{address: listener.Addr().String(), target: target}
 	r.thawed.L = &r.mu
 	t.Cleanup(func() {
 		listener.Close()
@@ -45,7 +48,7 @@ func (r *relay) connect(caller net.Conn) {
 		caller.Close()
 		return
 	}
-	server := check(net.Dial("tcp", redisAddr))
+	server := check(net.Dial("tcp", r.target))
 	r.connections++
 	r.sockets = append(r.sockets, caller, server)
 	go r.pass(caller, server, &r.said)

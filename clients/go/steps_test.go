@@ -49,18 +49,20 @@ func (a *arguments) add(name string, value any) {
 
 // A stage has the things of one case.
 type stage struct {
-	t      *testing.T
-	ctx    context.Context
-	things map[string]any
-	fences map[string]uint64
-	alarm  time.Duration
-	log    transcript
+	t       *testing.T
+	store   string
+	gateway *gateway // nil for direct access
+	ctx     context.Context
+	things  map[string]any
+	fences  map[string]uint64
+	alarm   time.Duration
+	log     transcript
 }
 
 func newStage(t *testing.T) *stage {
 	ctx, cancel := context.WithCancel(background)
 	t.Cleanup(cancel)
-	return &stage{t: t, ctx: ctx, things: map[string]any{"program": nil}, fences: map[string]uint64{}}
+	return &stage{t: t, store: redisURL, ctx: ctx, things: map[string]any{"program": nil}, fences: map[string]uint64{}}
 }
 
 // thing makes a relay or a client when it is first asked for.
@@ -68,21 +70,51 @@ func (s *stage) thing(name string) any {
 	if thing, ok := s.things[name]; ok {
 		return thing
 	}
+	target := redisAddr
+	if s.gateway != nil {
+		target = s.gateway.address
+	}
 	switch name {
-	case "gateway1", "gateway2":
-		s.things[name] = startRelay(s.t, "127.0.0.1")
+	case "gateway1", "gateway2", "down":
+		s.things[name] = startRelayTo(s.t, "127.0.0.1", target)
 	case "meter":
-		s.things[name] = startRelay(s.t, "[::1]")
-	case "first", "second", "metered":
-		way := s.thing(map[string]string{"first": "gateway1", "second": "gateway2", "metered": "meter"}[name]).(*relay)
-		s.things[name] = s.client(strings.Replace(redisURL, redisAddr, way.address, 1))
-		s.t.Cleanup(func() { way.step("thaw") }) // or Close would wait for the store
-	case "both", "detour", "astray":
-		s.things[name] = s.client(redisURL)
+		s.things[name] = startRelayTo(s.t, "[::1]", target)
+	case "first", "second", "metered", "both", "detour", "astray":
+		s.things[name] = s.client(s.urlOf(name))
+		s.t.Cleanup(func() { // or Close would wait for the store
+			for _, thing := range s.things {
+				if way, ok := thing.(*relay); ok {
+					way.step("thaw")
+				}
+			}
+		})
 	default:
 		s.t.Fatalf("no thing %s", name)
 	}
 	return s.things[name]
+}
+
+func (s *stage) urlOf(client string) string {
+	via := func(name string) string {
+		address := s.thing(name).(*relay).address
+		if s.gateway != nil {
+			return "http://" + address
+		}
+		return strings.Replace(s.store, redisAddr, address, 1)
+	}
+	if name, ok := map[string]string{"first": "gateway1", "second": "gateway2", "metered": "meter"}[client]; ok {
+		return via(name)
+	}
+	switch {
+	case s.gateway == nil:
+		return s.store
+	case client == "detour":
+		s.thing("down").(*relay).kill()
+		return via("down") + "," + via("gateway2")
+	case client == "astray":
+		return via("gateway1") + "/nowhere," + via("gateway2")
+	}
+	return via("gateway1") + "," + via("gateway2")
 }
 
 func (s *stage) client(store string) *Client {
@@ -256,8 +288,7 @@ func (s *stage) holdStep(ctx context.Context, thing any, verb string, a argument
 		}
 		return true, err
 	case "renewal":
-		before := time.Now().Add(h.Remaining())
-		eventually(s.t, func() bool { return h.Err() != nil || h.Remaining()-time.Until(before) > time.Second })
+		awaitRenewal(s.t, h)
 		return nil, nil
 	case "loss":
 		receive(s.t, h.Context().Done())
@@ -393,8 +424,8 @@ func (s *stage) worker(c *Client, given arguments) workerStep {
 	}
 }
 
-func operate(words ...string) (code int, output []byte) {
-	cmd := exec.Command(os.Getenv("LEASEHOLD_PROGRAM"), append(words, "--store", redisURL)...)
+func (s *stage) operate(words ...string) (code int, output []byte) {
+	cmd := exec.Command(os.Getenv("LEASEHOLD_PROGRAM"), append(words, "--store", s.store)...)
 	output, _ = cmd.Output()
 	return cmd.ProcessState.ExitCode(), output
 }
@@ -412,15 +443,15 @@ func (s *stage) programStep(verb string, a arguments) (result any) {
 	case "copy":
 		result = s.client(a.texts[0])
 	case "why", "resume":
-		result, _ = operate(verb, a.texts[0])
+		result, _ = s.operate(verb, a.texts[0])
 	case "slots":
-		result, _ = operate(verb, a.texts[0], a.texts[1])
+		result, _ = s.operate(verb, a.texts[0], a.texts[1])
 	case "pause":
-		result, _ = operate(verb, a.texts[0], "--reason", "it moves")
+		result, _ = s.operate(verb, a.texts[0], "--reason", "it moves")
 	case "deadlock":
 		var why struct{ Deadlock []string }
 		eventually(s.t, func() bool {
-			code, output := operate("why", a.texts[0], "--json")
+			code, output := s.operate("why", a.texts[0], "--json")
 			return code == 1 && json.Unmarshal(output, &why) == nil
 		})
 		result = why.Deadlock

@@ -1,6 +1,7 @@
 package leasehold;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -19,7 +20,7 @@ import leasehold.internal.Json;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Runs the cases of all clients in the native way. {@code clients/cases/README.md} says what the steps mean. */
+/** Runs the cases of all clients directly and through a gateway. See {@code clients/cases/README.md}. */
 class CasesTest {
     /** The cases that cannot apply to Java, each with its reason. */
     private static final Map<String, String> LEFT_OUT = Map.of(
@@ -33,6 +34,15 @@ class CasesTest {
 
     @TestFactory
     Stream<DynamicTest> cases() throws IOException {
+        return tests(false);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> casesThroughAGateway() throws IOException {
+        return tests(true);
+    }
+
+    private static Stream<DynamicTest> tests(boolean hasGateway) throws IOException {
         Map<String, List<String>> cases = new LinkedHashMap<>();
         try (Stream<Path> files = Files.list(Path.of("../cases"))) {
             for (Path file : files.filter(path -> path.toString().endsWith(".txt")).sorted().toList()) {
@@ -41,8 +51,13 @@ class CasesTest {
         }
         assertTrue(cases.keySet().containsAll(LEFT_OUT.keySet()), "a case that is left out does not exist");
         cases.keySet().removeIf(name -> name.endsWith("(gateway)") || LEFT_OUT.containsKey(name));
+        if (hasGateway) {
+            // The child process renews each hold with a request of its own.
+            assertNotNull(cases.remove("one request renews many holds"));
+        }
         assertFalse(cases.isEmpty());
-        return cases.keySet().stream().map(name -> DynamicTest.dynamicTest(name, () -> play(cases.get(name))));
+        return cases.keySet().stream()
+                .map(name -> DynamicTest.dynamicTest(name, () -> play(cases.get(name), hasGateway)));
     }
 
     private static void read(Path file, Map<String, List<String>> cases) throws IOException {
@@ -59,10 +74,14 @@ class CasesTest {
         }
     }
 
-    private static void play(List<String> lines) throws Exception {
+    private static void play(List<String> lines, boolean hasGateway) throws Exception {
         try (Site site = new Site()) {
             Steps steps = new Steps(site);
-            steps.prepare(String.join("\n", lines));
+            if (hasGateway) {
+                steps.prepareGateway(String.join("\n", lines));
+            } else {
+                steps.prepare(String.join("\n", lines));
+            }
             Map<String, Long> fences = new HashMap<>();
             for (String line : lines) {
                 Matcher step = STEP.matcher(line);

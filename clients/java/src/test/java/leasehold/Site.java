@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import leasehold.servers.Gateway;
 import leasehold.servers.Redis;
 
 /** The things of one test: a database, clients, threads and programs. They end with the test. */
@@ -114,6 +115,11 @@ final class Site implements AutoCloseable {
                 .responseTimeout(Duration.ofSeconds(6));
     }
 
+    /** Starts a gateway for this test's database. It closes after the clients, which release their holds through it. */
+    Gateway gateway(String... flags) throws IOException {
+        return keep(Gateway.start(PROGRAM, url(), flags));
+    }
+
     Leasehold client() {
         return connected(builder(url()));
     }
@@ -169,7 +175,11 @@ final class Site implements AutoCloseable {
     }
 
     List<String> scene(String name, String key, long code) throws Exception {
-        return java(Scenes.class.getName(), url(), name, key, String.valueOf(code));
+        return scene(url(), name, key, code);
+    }
+
+    List<String> scene(String store, String name, String key, long code) throws Exception {
+        return java(Scenes.class.getName(), store, name, key, String.valueOf(code));
     }
 
     /** The next line of a program. */
@@ -192,6 +202,7 @@ final class Site implements AutoCloseable {
     @Override
     public void close() {
         List<Background<?>> closing = new ArrayList<>();
+        List<Gateway> gateways = new ArrayList<>();
         try {
             for (AutoCloseable thing : things) {
                 if (thing instanceof Leasehold client) {
@@ -199,6 +210,8 @@ final class Site implements AutoCloseable {
                         client.close();
                         return null;
                     }));
+                } else if (thing instanceof Gateway gateway) {
+                    gateways.add(gateway);
                 } else {
                     thing.close();
                 }
@@ -208,6 +221,8 @@ final class Site implements AutoCloseable {
             }
         } catch (Exception e) {
             throw new AssertionError(e);
+        } finally {
+            gateways.forEach(Gateway::close);
         }
     }
 }

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,6 +29,7 @@ import leasehold.servers.Relay;
 final class Steps {
     private final Site site;
     private final Map<String, Object> things = new ConcurrentHashMap<>();
+    private final Map<String, String> urls = new HashMap<>();
     private volatile long alarm;
 
     /** Calls that go on. A block also has its client, and waits for its order. */
@@ -52,8 +55,7 @@ final class Steps {
     /** Makes the relays and the clients that the steps name. */
     void prepare(String steps) throws IOException {
         things.put("program", site);
-        Map<String, String> urls = new HashMap<>(Map.of("both", site.url(), "detour", site.url(),
-                "astray", site.url()));
+        urls.putAll(Map.of("both", site.url(), "detour", site.url(), "astray", site.url()));
         for (List<String> pair : List.of(List.of("gateway1", "first", "127.0.0.1"),
                 List.of("gateway2", "second", "127.0.0.1"), List.of("meter", "metered", "[::1]"))) {
             if (steps.contains(" " + pair.get(0)) || steps.contains(" " + pair.get(1) + ".")) {
@@ -65,6 +67,30 @@ final class Steps {
         urls.forEach((name, url) -> {
             if (steps.contains(" " + name + ".")) {
                 things.put(name, site.connected(site.builder(url).history(true)));
+            }
+        });
+    }
+
+    /** Like {@link #prepare}, with the relays in front of a gateway. */
+    void prepareGateway(String steps) throws IOException {
+        things.put("program", site);
+        URI gateway = site.gateway("--no-auth").url();
+        Map<String, String> relays = new HashMap<>();
+        for (String name : List.of("gateway1", "gateway2", "meter", "down")) {
+            Relay relay = site.keep(new Relay(name.equals("meter") ? "[::1]" : "127.0.0.1",
+                    new InetSocketAddress(gateway.getHost(), gateway.getPort())));
+            things.put(name, relay);
+            relays.put(name, relay.gatewayUrl());
+        }
+        ((Relay) things.get("down")).kill();
+        String first = relays.get("gateway1");
+        String second = relays.get("gateway2");
+        urls.putAll(Map.of("first", first, "second", second, "metered", relays.get("meter"),
+                "both", first + "," + second, "detour", relays.get("down") + "," + second,
+                "astray", first + "/nowhere," + second));
+        urls.forEach((name, url) -> {
+            if (steps.contains(" " + name + ".")) {
+                things.put(name, site.keep(site.builder(url).open()));
             }
         });
     }
@@ -339,7 +365,7 @@ final class Steps {
     }
 
     private Long child(Arguments given) throws Exception {
-        Process scene = site.start(site.scene(given.text(0), given.text(1), given.number(2, 0)));
+        Process scene = site.start(site.scene(urls.get("both"), given.text(0), given.text(1), given.number(2, 0)));
         long child = site.number(scene);
         if (given.text(0).equals("die beside a child")) {
             Site.until("the scene waits", () -> things.values().stream().anyMatch(thing -> thing instanceof Feed feed

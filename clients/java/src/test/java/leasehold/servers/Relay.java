@@ -2,6 +2,7 @@ package leasehold.servers;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -11,9 +12,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import leasehold.internal.Threads;
 
-/** A relay for TCP in front of Redis. It keeps its port while it is killed, so no other program can take the port. */
+/** A relay for TCP in front of Redis or a gateway. It keeps its port while it is killed, so nobody else takes it. */
 public final class Relay implements AutoCloseable {
     private final String host;
+    private final InetSocketAddress target;
     private final ServerSocket server;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final AtomicInteger connections = new AtomicInteger();
@@ -22,6 +24,11 @@ public final class Relay implements AutoCloseable {
     private boolean refuses;
 
     public Relay(String host) throws IOException {
+        this(host, new InetSocketAddress(Redis.HOST, Redis.PORT));
+    }
+
+    public Relay(String host, InetSocketAddress target) throws IOException {
+        this.target = target;
         this.host = host;
         server = new ServerSocket(0, 200, InetAddress.getByName(host));
         Threads.create("test-relay", () -> {
@@ -37,6 +44,10 @@ public final class Relay implements AutoCloseable {
 
     public String url(int database) {
         return Redis.url(host, server.getLocalPort(), database);
+    }
+
+    public String gatewayUrl() {
+        return "http://" + host + ":" + server.getLocalPort();
     }
 
     public void freeze() {
@@ -80,7 +91,7 @@ public final class Relay implements AutoCloseable {
             return;
         }
         connections.incrementAndGet();
-        Socket called = new Socket(Redis.HOST, Redis.PORT);
+        Socket called = new Socket(target.getAddress(), target.getPort());
         sockets.add(caller);
         sockets.add(called);
         Threads.create("test-relay", () -> pass(caller, called)).start();

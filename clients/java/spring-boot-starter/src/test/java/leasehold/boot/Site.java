@@ -124,11 +124,15 @@ final class Site implements AutoCloseable {
 
     /** A context with only the annotations and a client, which starts fast. The caller refreshes it. */
     AnnotationConfigApplicationContext plainContext(Class<?>... beans) {
+        return plainContext("memory:", beans);
+    }
+
+    AnnotationConfigApplicationContext plainContext(String store, Class<?>... beans) {
         var context = keep(new AnnotationConfigApplicationContext());
         context.register(AnnotationConfiguration.class);
         context.register(beans);
         context.registerBean(Leasehold.class,
-                Leasehold.builder().store("memory:").responseTimeout(Duration.ofMinutes(1))::open);
+                Leasehold.builder().store(store).responseTimeout(Duration.ofMinutes(1))::open);
         return context;
     }
 
