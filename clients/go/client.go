@@ -59,7 +59,9 @@ const maxChildren = 4
 
 // Config configures a [Client]. Do not log it, because Store may contain a password.
 type Config struct {
-	// Store is the store's URL, such as "redis://localhost" or "sqlite:/var/lib/app/locks.db".
+	// Store is the store's URL, such as "redis://localhost" or "sqlite:/var/lib/app/locks.db", or a
+	// gateway address, such as "https://locks.internal". Demand, Linger and the history options do not
+	// work with a gateway, and the password from Credentials is its access token.
 	Store string
 	// DefaultStore allows Store to be empty, which selects LEASEHOLD_STORE or the config file's store.
 	DefaultStore bool

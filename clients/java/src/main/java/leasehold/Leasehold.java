@@ -491,7 +491,7 @@ public final class Leasehold implements AutoCloseable {
         private Builder() {
         }
 
-        /** Sets the store's URL. The default is the store that {@code LEASEHOLD_STORE} or a config file names. */
+        /** Sets the store's URL or a gateway address. By default, {@code LEASEHOLD_STORE} or a config file names it. */
         public Builder store(String url) {
             settings = settings.with("store", url);
             return this;

@@ -8,8 +8,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The {@code leasehold.*} configuration properties.
  *
- * @param store URL of the store that all instances share, such as redis://localhost:6379. There is no default. Tests
- *     can use "memory:".
+ * @param store URL of the store that all instances share, such as redis://localhost:6379, or of its gateways.
+ *     There is no default. Tests can use "memory:".
  * @param demand Properties that the store must have, such as "survives-failover".
  * @param history Whether to record locks and job runs in the history. If unset, only job runs are recorded.
  * @param failureMessages Whether a failed job stores its exception's message, which may contain secrets.
@@ -24,7 +24,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param storeFrom Properties to take the address and login from if no store is set: "spring.datasource" or
  *     "spring.data.redis".
  * @param username User name for the password, or for credentials that have no user.
- * @param password Password for the store, if its URL does not contain one.
+ * @param password Password for the store, if its URL does not contain one, or a gateway's access token.
  * @param metricKeys Keys, or groups such as "jobs/*", that get their own label in the metrics.
  * @param tracing Whether to create a span for each wait, if the application has an OpenTelemetry bean.
  */
