@@ -52,7 +52,7 @@ rename_in() { # rename_in FOLDER…
     local any='(leasehold|[a-z0-9.-]+\.[a-z0-9-]+/[^ "]*/clients/go)' major='(/v[0-9]+)?'
     [[ $client != leasehold ]] || name=
     local imports="s#^($tab|import )(leasehold )?\"$any$major\"#\\1$name\"$client\"#
-        s#^$tab\"$any$major/(idempotency|internal/[a-z]+)\"#$tab\"$client/\\3\"#
+        s#^$tab\"$any$major/(idempotency|leaseholdtest|internal/[a-z]+)\"#$tab\"$client/\\3\"#
         s#^($tab|import )(_ )?\"$any/embedded$major\"#\\1\\2\"$embedded\"#"
     local adapter adapters=
     for adapter in "${ADAPTERS[@]}"; do

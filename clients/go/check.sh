@@ -27,16 +27,16 @@ paths=("$(go list -m)" "$(go -C embedded list -m)")
 
 gofmt -d . ../corpus/go ../mixed ../../docs/examples/go | (! grep '')
 [[ $(go list -f '{{len .CgoFiles}}' .) == 0 ]]
-go vet . ./idempotency ./internal/...
+go vet . ./idempotency ./leaseholdtest ./internal/...
 go vet ../mixed/contender.go
 go vet ../mixed/runs/runner.go
 go vet ../mixed/faults/runner.go
 # vet compiles the dependencies only for their types, and go-redis is large.
 go -C bench vet -gcflags='github.com/...=-N -l -dwarf=false' .
-staticcheck . ./idempotency ./internal/...
+staticcheck . ./idempotency ./leaseholdtest ./internal/...
 (cd embedded && go vet ./... && staticcheck ./...)
 # Most tests wait for leases, so many run at once.
-go test -vet=off -count=1 -parallel=24 -timeout=15m "$@" . ./idempotency ./internal/bubble
+go test -vet=off -count=1 -parallel=24 -timeout=15m "$@" . ./idempotency ./leaseholdtest ./internal/bubble
 go -C embedded test -vet=off -count=1 "$@" .
 go build -o "$work/shop" ./internal/shop
 LEASEHOLD=$LEASEHOLD_PROGRAM GORACE=halt_on_error=1 ../header/play.py internal/shop/main.go before,after "$work/shop"
@@ -73,7 +73,8 @@ cp -R examples/gocron "$work/service"
 mkdir "$work/service/readme"
 awk '/^```/ && inside { exit } inside; /^```go/ { inside = 1 }' README.md >"$work/service/readme/main.go"
 {
-    printf 'package main\nimport ("context"; "database/sql"; "errors"; "testing"; leasehold "%s")\n' "${paths[0]}"
+    printf 'package main\nimport ("context"; "database/sql"; "errors"; "testing"; leasehold "%s"; "%s/leaseholdtest")\n' \
+        "${paths[0]}" "${paths[0]}"
     sed -n '/^func main/d; /^func /,/^}/p' README.md REFERENCE.md
     # Each example that needs only a client is a test.
     sed -n 's/^func \(.*\)(ctx context.Context, client \*leasehold.Client) error {$/\1/p' REFERENCE.md | while read -r name; do

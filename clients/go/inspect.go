@@ -8,7 +8,20 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"leasehold/internal/testhooks"
 )
+
+func init() {
+	testhooks.Store = func(client any) string { return client.(*Client).store }
+	testhooks.Call = func(client any, op string, fields map[string]any) (uint64, error) {
+		r := newRequest(op)
+		for name, value := range fields {
+			r.set(name, value)
+		}
+		return query[uint64](context.Background(), client.(*Client), r)
+	}
+}
 
 // Time is a timestamp from the store's clock. It is zero if the time is unknown or the event has
 // not happened yet.

@@ -96,6 +96,33 @@ export function current<Hold extends Held | HeldAll = Held | HeldAll>(): Hold;
 /** The turn of the innermost enclosing job, even inside another lock's block. Otherwise like `current`. */
 export function currentTurn(): Turn;
 
+/** Helpers for unit tests. They throw `Invalid` unless the client uses `memory:`, before any effect. */
+export const testing: {
+  /**
+   * Empties the stores of these clients, or by default of every `memory:` client. This removes all
+   * holds, freezes, jobs, pauses, idempotency keys, rate limit counts and history, and ends any
+   * simulated outage. Holders have lost their locks by the time it returns.
+   */
+  reset(...clients: Client[]): void;
+  /**
+   * Makes the stores of these clients, or by default of every existing `memory:` client, unreachable
+   * while `work` runs. All holds are lost at once, as if the outage had outlasted their TTL. Calls
+   * throw `Unavailable`, except that a waiting call keeps retrying until its `wait` or the outage ends.
+   */
+  simulateOutage<T>(...clientsAndWork: [...clients: Client[], work: () => T]): Promise<Awaited<T>>;
+  /**
+   * Acquires the keys without waiting, and runs `work` with the hold as `current()`. Unlike
+   * `withLock`, it does not throw `Lost` after the work.
+   */
+  provideHold<T>(client: Client, key: string, work: (held: Held) => T): Promise<Awaited<T>>;
+  provideHold<T>(client: Client, keys: readonly string[], work: (held: HeldAll) => T): Promise<Awaited<T>>;
+  /**
+   * Starts a run like `begin`, and runs `work` with it as `currentTurn()`. It records no result, so
+   * the job stays due. Throws `Invalid` if the job would be skipped.
+   */
+  provideTurn<T>(client: Client, key: string, work: (turn: Turn) => T, options: JobOptions): Promise<Awaited<T>>;
+};
+
 /**
  * Replaces a file as a whole. Throws Stale if the file has seen a greater fence. Needs the native
  * engine.

@@ -8,7 +8,7 @@ import "./src/host.mjs";
 export {
   Client, Held, HeldAll, Leader, Partition, Transaction, Turn, current, currentTurn, now,
   createTransactionTables, idempotencyMiddleware, transactionTables, useOpenTelemetry, usePrometheus,
-  REDIS_FENCE_SCRIPT, checkFenced, fenceSql, redisFenceKey, staleFromRedis, writeFenced,
+  REDIS_FENCE_SCRIPT, checkFenced, fenceSql, redisFenceKey, staleFromRedis, writeFenced, testing,
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
   CommitUnknown, Conflict, TransactionError,

@@ -6,6 +6,7 @@ const { watchHandlers } = require("./blocks.cjs");
 const { Context } = require("./calls/context.cjs");
 const { checkIdempotencyOptions, transact, withIdempotencyKey } = require("./calls/idempotency.cjs");
 const { begin, pauseJob, retryJob, runJob } = require("./calls/jobs.cjs");
+const { register } = require("./calls/testing.cjs");
 const { NotAcquired, Unavailable, Unsupported, anyOf } = require("./errors.cjs");
 const { Gateways } = require("./http/gateways.cjs");
 const { Held, HeldAll, Leader, Partition } = require("./held.cjs");
@@ -87,6 +88,7 @@ class Client {
       this.#transport = new GatewayTransport(this.#gateways, (...request) => this._ask(...request));
     }
     this.#context = new Context(this.#transport, options.failureMessages ?? false);
+    register(this, this.#context);
     const own = { token, tls: { ...tls }, ...common, failureMessages: options.failureMessages };
     this.#settings = { addresses: addresses.map(String), options: own };
   }

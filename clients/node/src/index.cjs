@@ -4,6 +4,7 @@
 const { version } = require("../package.json");
 const { current } = require("./blocks.cjs");
 const { currentTurn } = require("./calls/jobs.cjs");
+const { testing } = require("./calls/testing.cjs");
 const { Client } = require("./client.cjs");
 const {
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
@@ -22,7 +23,7 @@ const { createTransactionTables, transactionTables } = require("./transactions/d
 module.exports = {
   Client, Held, HeldAll, Leader, Partition, Transaction, Turn, current, currentTurn, now,
   createTransactionTables, idempotencyMiddleware, transactionTables, useOpenTelemetry, usePrometheus,
-  REDIS_FENCE_SCRIPT, checkFenced, fenceSql, redisFenceKey, staleFromRedis, writeFenced,
+  REDIS_FENCE_SCRIPT, checkFenced, fenceSql, redisFenceKey, staleFromRedis, writeFenced, testing,
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
   CommitUnknown, Conflict, TransactionError,

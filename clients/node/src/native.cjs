@@ -325,6 +325,11 @@ class NativeTransport {
     calls.listen({ op: "count", engine: this.#engine, key, event }, () => {});
   }
 
+  /** Makes a call whose response is immediate. @param {JsonObject} call */
+  callNow(call) {
+    return calls.now({ ...call, engine: this.#engine });
+  }
+
   endWaits() {
     this.#closeCount += 1;
     calls.abortAll(this, closedDuringWait);

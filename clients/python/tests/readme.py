@@ -53,7 +53,7 @@ class ReadmeTest(SiteTest):
             names["provider"].shutdown()
             self.assertIn("leasehold_wait_seconds", app.output.write.call_args[0][0])
             suite = unittest.defaultTestLoader.loadTestsFromTestCase(names["ExportTest"])
-            self.assertEqual(suite.countTestCases(), 2)
+            self.assertEqual(suite.countTestCases(), 3)
             suite.debug()
 
     def database(self):

@@ -208,5 +208,5 @@ test("a store that cannot be used is refused, without its password", () => {
 test("the unit tests of the README pass", () => {
   const readme = fs.readFileSync(new URL("../../README.md", import.meta.url), "utf8");
   const [, input] = /^## Test your code.*?^```ts\n(.*?)^```/ms.exec(readme);
-  assert.match(execFileSync(process.execPath, ["--test-reporter=tap", "--input-type=module"], { input }).toString(), /# pass 2/);
+  assert.match(execFileSync(process.execPath, ["--test-reporter=tap", "--input-type=module"], { input }).toString(), /# pass 3/);
 });

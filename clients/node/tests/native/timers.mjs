@@ -18,12 +18,23 @@ const CASES = `
       expect(held.signal.aborted).toBe(false);
     });
     expect(runner.getTimerCount()).toBe(0);
+  }, 30_000);
+
+  const shared = new Client("memory:");
+  beforeEach(() => testing.reset());
+  test.each([1, 2])("test helpers %i", async () => {
+    runner.useFakeTimers();
+    expect(await shared.migrate("schema", "v1", () => {})).toBe(true);
+    await testing.provideHold(shared, "k", (held) => testing.simulateOutage(async () => {
+      expect(held.signal.aborted).toBe(true);
+      await expect(shared.acquire("other", { wait: 20 })).rejects.toThrow("outage");
+    }));
   }, 30_000);`;
 
 for (const [runner, file, head, words] of [
-  ["jest", "fake.test.cjs", 'const { Client } = require("leasehold-client"), runner = jest;',
+  ["jest", "fake.test.cjs", 'const { Client, testing } = require("leasehold-client"), runner = jest;',
     ["--config", '{"transform":{},"testMatch":["**/*.cjs"]}', "--runInBand", "--no-watchman"]],
-  ["vitest", "fake.test.mjs", 'import { Client } from "leasehold-client"; const runner = vi;',
+  ["vitest", "fake.test.mjs", 'import { Client, testing } from "leasehold-client"; const runner = vi;',
     ["run", "--globals", "--no-cache"]],
 ]) {
   test(`the fake timers of ${runner} concern no lock`, async () => {

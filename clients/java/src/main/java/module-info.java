@@ -26,6 +26,7 @@ module leasehold {
     exports leasehold.otel;
     exports leasehold.shedlock;
     exports leasehold.spring;
+    exports leasehold.testing;
     exports leasehold.internal to leasehold.boot, leasehold.linux.x86_64, leasehold.linux.aarch64,
             leasehold.darwin.x86_64, leasehold.darwin.arm64, leasehold.windows.x86_64;
 

@@ -96,6 +96,21 @@ public final class IdempotencyKey {
         }
 
         @Override
+        public String storeName(Object client) {
+            return connections.apply(client).session().storeName();
+        }
+
+        @Override
+        public Object call(Object client, Fields request) {
+            return connections.apply(client).call(request);
+        }
+
+        @Override
+        public void discardLostLocks(Object client) {
+            connections.apply(client).scopes().noteLosses();
+        }
+
+        @Override
         protected Telemetry telemetryOrNull(Object client) {
             Connection connection = connections.apply(client);
             return connection == null ? null : connection.telemetry();

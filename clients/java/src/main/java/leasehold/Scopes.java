@@ -278,6 +278,11 @@ final class Scopes {
         }
     }
 
+    /** Marks this thread's lost holds for {@link #releaseKnownLosses}, except for blocks, which report their loss. */
+    void noteLosses() {
+        all().stream().filter(scope -> scope.isEntered() || scope.isBound).forEach(Scope::checkHeld);
+    }
+
     boolean has(String key) {
         releaseKnownLosses();
         return all().stream().anyMatch(scope -> scope.hold.key().equals(key));

@@ -122,6 +122,11 @@ final class Session {
         }
     }
 
+    String storeName() {
+        awaitOpen();
+        return store;
+    }
+
     private void open(Object response) {
         Problem problem = response instanceof Problem reason ? reason : incompatibility(response);
         if (problem == null) {

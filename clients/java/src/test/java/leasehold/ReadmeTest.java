@@ -87,7 +87,8 @@ class ReadmeTest {
                 import static org.junit.jupiter.api.Assertions.*;
                 import java.util.concurrent.*;
                 import leasehold.*;
-                import org.junit.jupiter.api.Test;
+                import leasehold.testing.*;
+                import org.junit.jupiter.api.*;
 
                 class Unit {
                     %s
@@ -96,8 +97,12 @@ class ReadmeTest {
                     }
 
                     public static void main(String[] args) throws Exception {
-                        new Unit().aHeldLockIsRefused();
-                        new Unit().aLostLockStopsTheWork();
+                        Unit test = new Unit();
+                        for (int round = 0; round < 2; round++) {
+                            test.resetStore();
+                            test.migratesOnce();
+                        }
+                        test.anOutageStopsTheWork();
                         Leasehold client = Leasehold.open("memory:");
                         %s
                         System.out.println(receipt.get());

@@ -1,6 +1,13 @@
 package leasehold.internal;
 
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Gives the adapters access to package-private parts of {@code leasehold}. The adapters are in separate packages so
@@ -10,6 +17,8 @@ import java.util.function.UnaryOperator;
 public abstract class Bridge {
     /** Lets the starter replace the {@code Schedule} of the task that ShedLock is about to lock on this thread. */
     public static final ThreadLocal<UnaryOperator<Object>> NEXT_TASK = new ThreadLocal<>();
+    /** The holds that a test has provided to each thread, innermost first. */
+    private static final Map<Thread, Deque<List<?>>> PROVIDED = Collections.synchronizedMap(new WeakHashMap<>());
 
     private static volatile Bridge installed;
 
@@ -19,6 +28,19 @@ public abstract class Bridge {
 
     public static void install(Bridge bridge) {
         installed = bridge;
+    }
+
+    /** Provides holds to this thread until any thread runs the result. */
+    public static Runnable provide(List<?> holds) {
+        Deque<List<?>> own = PROVIDED.computeIfAbsent(Thread.currentThread(), thread -> new ConcurrentLinkedDeque<>());
+        own.push(holds);
+        return () -> own.remove(holds);
+    }
+
+    /** Returns the holds that a test has provided to this thread, innermost first. */
+    public static <H> Stream<List<H>> provided(Class<H> type) {
+        return Stream.ofNullable(PROVIDED.get(Thread.currentThread())).flatMap(Deque::stream)
+                .map(holds -> holds.stream().map(type::cast).toList());
     }
 
     /** Creates the exception class that matches {@code kind}. {@code value} is used only for {@code no-result}. */
@@ -41,6 +63,14 @@ public abstract class Bridge {
 
     /** Waits under a {@code Hold} for a result that is a future, and rejects work that has not started. */
     public abstract void awaitResult(Object client, Object hold, Object result);
+
+    public abstract String storeName(Object client);
+
+    /** Sends a request that acquires nothing, and returns its response. */
+    public abstract Object call(Object client, Fields request);
+
+    /** Stops treating the lost locks that this thread never unlocked as its own. */
+    public abstract void discardLostLocks(Object client);
 
     protected abstract Telemetry telemetryOrNull(Object client);
 

@@ -79,8 +79,9 @@ public final class LeaseholdLockProvider implements LockProvider {
     public static Hold currentHold() {
         List<TaskLock> locks = openLocks();
         if (locks.isEmpty()) {
-            throw new IllegalStateException("this thread is not running a ShedLock task. Call the @SchedulerLock method"
-                    + " through its Spring proxy, and check that @EnableSchedulerLock is present");
+            return Bridge.provided(Hold.class).findFirst().orElseThrow(() -> new IllegalStateException("this thread is"
+                    + " not running a ShedLock task. Call the @SchedulerLock method through its Spring proxy, and check"
+                    + " that @EnableSchedulerLock is present")).get(0);
         }
         return locks.get(locks.size() - 1).run;
     }

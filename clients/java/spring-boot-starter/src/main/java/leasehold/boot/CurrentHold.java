@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import leasehold.Hold;
 import leasehold.Run;
+import leasehold.internal.Bridge;
 import org.aopalliance.intercept.Joinpoint;
 
 /**
@@ -41,8 +42,9 @@ public final class CurrentHold {
     public static List<Hold> all() {
         Deque<List<Hold>> holds = HOLDS.get();
         if (holds == null) {
-            throw new IllegalStateException("this thread is not inside a @Locked, @Idempotent or @OncePerPeriod method."
-                    + " Call the method on its Spring bean, not through `this`");
+            return Bridge.provided(Hold.class).findFirst().orElseThrow(() -> new IllegalStateException("this thread is"
+                    + " not inside a @Locked, @Idempotent or @OncePerPeriod method. Call the method on its Spring bean,"
+                    + " not through `this`. In a unit test, use LeaseholdTesting.provideHold"));
         }
         return holds.getFirst();
     }
@@ -54,8 +56,9 @@ public final class CurrentHold {
      * @throws IllegalStateException if this thread is not inside such a method
      */
     public static Hold run() {
-        return Stream.ofNullable(HOLDS.get()).flatMap(Deque::stream).flatMap(List::stream)
-                .filter(Run.class::isInstance).findFirst().orElseThrow(() -> new IllegalStateException("this thread is"
+        return Stream.concat(Stream.ofNullable(HOLDS.get()).flatMap(Deque::stream), Bridge.provided(Hold.class))
+                .flatMap(List::stream).filter(Run.class::isInstance).findFirst()
+                .orElseThrow(() -> new IllegalStateException("this thread is"
                         + " not inside a @OncePerPeriod method. In a @SchedulerLock method, use"
                         + " LeaseholdLockProvider.currentHold()"));
     }

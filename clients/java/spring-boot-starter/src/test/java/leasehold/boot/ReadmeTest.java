@@ -30,7 +30,8 @@ class ReadmeTest {
             import leasehold.boot.*;
             import leasehold.boot.test.*;
             import leasehold.jdbc.*;
-            import org.junit.jupiter.api.Test;
+            import leasehold.testing.*;
+            import org.junit.jupiter.api.*;
             import org.springframework.beans.factory.annotation.Autowired;
             import org.springframework.boot.test.context.SpringBootTest;
             import org.springframework.context.annotation.*;
@@ -52,6 +53,9 @@ class ReadmeTest {
                     return () -> {
                         test.aBusyOrderIsRefused();
                         test.aLostLockFailsTheCall();
+                        test.anOutageFailsTheCall();
+                        test.resetStore();
+                        new PlainOrdersTest().shipsWithoutSpring();
                         accounts.transfer(1, 2);
                         accounts.settle(1, 2);
                         Tables.create(jdbc.getDataSource().getConnection());
