@@ -77,27 +77,33 @@ impl WaitGraph {
     ///
     /// Fails if a store request fails.
     pub async fn read(store: &dyn Store, prefix: &str, limit: Duration) -> Result<Self> {
-        Self::of_keys(store, store.awaited(prefix).await?, limit).await
+        let mut graph = Self { are_complete: true, ..Self::default() };
+        graph.add_awaited(store, prefix, limit).await?;
+        Ok(graph)
     }
 
     /// Explains why `key` is busy, following its holders to the keys under `prefix`.
     pub(crate) async fn explain(store: &dyn Store, key: &Key, prefix: &str) -> Result<Why> {
-        let head = store.head(key, 1).await?;
-        if head.line.holders.is_empty() && head.more_waiters == 0 {
-            // There is no holder to follow, and a listing can be expensive.
-            return Ok(Why::follow(&BTreeMap::from([(key.clone(), head.line)]), key));
+        let mut graph = Self::default();
+        graph.load(store, BTreeSet::from([key.clone()]), Duration::MAX).await?;
+        // A listing can be expensive, so skip it if there is no holder to follow.
+        if graph.lines.values().any(|line| !line.holders.is_empty()) {
+            graph.add_awaited(store, prefix, Duration::MAX).await?;
         }
-        // Only keys with waiters can link one holder to another.
-        let mut keys = store.awaited(prefix).await?;
-        keys.push(key.clone());
-        Ok(Self::of_keys(store, keys, Duration::MAX).await?.why(key))
+        Ok(graph.why(key))
     }
 
-    async fn of_keys(store: &dyn Store, keys: Vec<Key>, limit: Duration) -> Result<Self> {
-        let mut graph = Self { are_complete: true, ..Self::default() };
-        graph.load(store, keys.into_iter().collect(), limit).await?;
-        graph.confirm(store, graph.deadlocked_keys(), limit).await?;
-        Ok(graph)
+    /// Adds the keys with waiters, which are the only ones that can link one holder to another.
+    async fn add_awaited(
+        &mut self,
+        store: &dyn Store,
+        prefix: &str,
+        limit: Duration,
+    ) -> Result<()> {
+        let mut keys = store.awaited(prefix).await?;
+        keys.retain(|key| !self.lines.contains_key(key));
+        self.load(store, keys.into_iter().collect(), limit).await?;
+        self.confirm(store, self.deadlocked_keys(), limit).await
     }
 
     /// Reads the queues of `keys`, and transitively those of the holds that enclose their waiters.
