@@ -13,13 +13,14 @@ pub(crate) const TABLE: Table = Table {
     name: "transfers",
     title: "Transfers between accounts",
     about: "Python threads read and update two random rows in PostgreSQL, with the locks in Redis. \
-            The baseline is two nested `lock` blocks in sorted order.",
+            The nested locks are two `lock` blocks in sorted order.",
     columns: &[
         "accounts",
         "processes × threads",
         "call",
         "transfers/s",
         "÷ nested locks",
+        "÷ `lock_all`",
         "median, ms",
         "p99, ms",
     ],
@@ -30,7 +31,7 @@ pub(crate) const TABLE: Table = Table {
 /// The number of accounts, processes, and threads per process.
 const LOADS: [[usize; 3]; 3] = [[4, 3, 4], [4, 8, 1], [10_000, 2, 4]];
 
-/// Each call's name in the worker and its label in the table. The first is the baseline.
+/// Each call's name in the worker and its label in the table. The first two are baselines.
 const CALLS: [(&str, &str); 4] = [
     ("nested", "nested locks"),
     ("lock_all", "`lock_all`"),
@@ -63,9 +64,9 @@ async fn rows([database, store]: [&str; 2], load: [usize; 3], effort: Effort) ->
     let rates = |turns: &[Turn]| turns[1..].iter().map(|turn| turn.rate).collect::<Vec<_>>();
     let row = |((_, call), own): (&(&str, &str), &Vec<Turn>)| {
         let Turn { rate, median, p99 } = Turn::typical(&own[1..]);
-        let (setup, ratio) =
-            (format!("{processes} × {threads}"), ratio(&rates(own), &rates(&turns[0])));
-        vec![setup, (*call).to_owned(), show(rate), ratio, show(median), show(p99)]
+        let setup = format!("{processes} × {threads}");
+        let [nested, lock_all] = [0, 1].map(|base| ratio(&rates(own), &rates(&turns[base])));
+        vec![setup, (*call).to_owned(), show(rate), nested, lock_all, show(median), show(p99)]
     };
     CALLS.iter().zip(&turns).map(row).collect()
 }
