@@ -94,10 +94,10 @@ const stall = (end) => browser.evaluate(`{
   window.fetch = (path, ...rest) => path.endsWith("${end}") ? new Promise(() => {}) : real(path, ...rest);
 }`);
 
-/** Waits for the page's next `count` requests to finish. @param {number} count */
-async function polls(count) {
+/** Waits until the page has polled `path` so many more times. @param {string} path @param {number} count */
+async function polls(path, count) {
   await browser.evaluate("performance.clearResourceTimings()");
-  await browser.until(`performance.getEntriesByType("resource").length >= ${count}`);
+  await browser.until(`performance.getEntriesByName("${home}${path}").length >= ${count}`);
 }
 
 /** @type {Record<string, () => Promise<void>>} */
@@ -218,7 +218,7 @@ const scenarios = {
     await browser.go(`${home}#/store`);
     await browser.until(`${element(".findings")} !== null`);
     await request("stop the store");
-    await polls(3);
+    await polls("v1/health", 3);
     assert.notEqual(await read(".banner"), "");
     assert.notEqual(await read("#state"), "live");
     assert.equal(await browser.evaluate(element(".verdict.fine")), null);
