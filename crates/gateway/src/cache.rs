@@ -54,7 +54,9 @@ pub(crate) struct Cache {
     contention: SlowCachedQuery<Contention>,
     scan: SlowCachedQuery<Scan>,
     leaders: SlowCachedQuery<Leaders>,
-    probe: CachedQuery<Option<Duration>>,
+    /// When the last successful [`Self::probe`] started, and its result. Unlike a [`CachedQuery`],
+    /// a slow probe is not cached for longer, which would hide an outage.
+    last_probe: Mutex<Option<(Moment, Option<Duration>)>>,
     /// When the last successful [`Self::ping`] query started.
     last_ping: Mutex<Option<Moment>>,
 }
@@ -104,7 +106,7 @@ impl Cache {
             contention: SlowCachedQuery::default(),
             scan: SlowCachedQuery::default(),
             leaders: SlowCachedQuery::default(),
-            probe: CachedQuery::default(),
+            last_probe: Mutex::default(),
             last_ping: Mutex::default(),
         }
     }
@@ -125,8 +127,15 @@ impl Cache {
     /// Checks that every shard is reachable, and returns the longest remaining quarantine. A
     /// permission error passes, because the store's user may only have access to some keys.
     pub(crate) async fn probe(&self) -> leasehold::Result<Option<Duration>> {
-        let probing = probe(Arc::clone(self.sessions.client.store()));
-        Ok(*self.probe.get_or_query(PING_MAX_AGE, probing).await?)
+        let called_at = clock::now();
+        let mut last = self.last_probe.lock().await;
+        if let Some((_, quarantine)) = last.filter(|(at, _)| called_at.since(*at) < PING_MAX_AGE) {
+            return Ok(quarantine);
+        }
+        let started_at = clock::now();
+        let quarantine = probe(Arc::clone(self.sessions.client.store())).await?;
+        *last = Some((started_at, quarantine));
+        Ok(quarantine)
     }
 
     /// Lists the keys with a holder or a waiter. Only those under `prefix` are guaranteed to be
