@@ -112,6 +112,11 @@ async fn follow_waits(
     caller: &Caller,
     key: &leasehold::Key,
 ) -> leasehold::Result<(leasehold::Why, bool)> {
+    let head = gateway.call_store(gateway.client.store().head(key, 1)).await?;
+    if head.line.holders.is_empty() && head.more_waiters == 0 {
+        // There is no holder to follow, so the other queues are not needed.
+        return Ok((leasehold::Why::follow(&[(key.clone(), head.line)].into(), key), true));
+    }
     let others = gateway.call_store(gateway.cache.wait_graph()).await?;
     let readable = others.only(|key| caller.can(Verb::Read, key.as_str()));
     let why = gateway.call_store(readable.why_now(gateway.client.store().as_ref(), key)).await?;
