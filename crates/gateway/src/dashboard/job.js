@@ -31,7 +31,7 @@ export const jobTitle = (job) =>
 /** @param {Report} report */
 function schedule({ job, schedule: text }) {
   if (text !== null) return make("code", {}, visible(text));
-  return job.is_periodic ? "unknown" : `once per version, last ${visible(job.period)}`;
+  return job.is_periodic ? "unknown" : `once per version (last version: ${visible(job.period)})`;
 }
 
 /** @param {Record<string, any>} job */

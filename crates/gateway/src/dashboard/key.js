@@ -216,7 +216,7 @@ export const lock = {
       freezes.map((freeze) => freezeNotice(key, freeze, isHeld, elapsed)),
       jobPanel(report, history, isKnown && freezes.length === 0),
       isHeld && why?.answer.links && deadlock(why.answer),
-      make("h2", {}, isKnown ? count(holders.length + line.more_holders, "holder", "holders") : "Holders"),
+      make("h2", {}, isHeld ? count(holders.length + line.more_holders, "holder", "holders") : "Holders"),
       isHeld
         ? table("Holders", holderHeads, holderRows)
         : make("p", { class: "empty" }, withoutHolder),
@@ -224,7 +224,7 @@ export const lock = {
       isHeld && titled("why", "What the holder is waiting for", why,
         (answer, passed) => graph(answer, passed, room)),
       isHeld && callersByOwner(sections.why?.answer?.callers_by_owner ?? []),
-      make("h2", {}, waiters.length > 0
+      make("h2", { class: "status", "data-unknown": "Waiters" }, waiters.length > 0
         ? count(waiters.length + line.more_waiters, "waiter", "waiters")
         : "No waiters", " in the store"),
       waiters.length > 0

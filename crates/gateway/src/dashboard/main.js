@@ -53,7 +53,9 @@ let lastRequest = 0;
 
 /** Replaces each statement that something is free, empty or fine, which may no longer be true. */
 function withdrawClaims(page) {
-  for (const status of page.querySelectorAll(".status")) status.textContent = "unknown";
+  for (const status of page.querySelectorAll(".status")) {
+    status.textContent = status.dataset.unknown ?? "unknown";
+  }
   for (const claim of page.querySelectorAll(".empty, .verdict.fine")) {
     claim.replaceWith(make("p", { class: "empty" }, "Unknown until the next response."));
   }
