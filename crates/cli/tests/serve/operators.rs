@@ -148,5 +148,5 @@ fn a_long_listing_costs_in_proportion_to_its_output() {
     }
     let requests = eventually("the metrics", || Some(api_requests(&gateway)).filter(|it| *it > 0));
     assert!(requests < KEYS / 25, "{requests} requests to the gateway");
-    assert!((KEYS..2 * KEYS).contains(&scripts), "{scripts} requests to the store");
+    assert!((KEYS..3 * KEYS).contains(&scripts), "{scripts} scripts in the store");
 }

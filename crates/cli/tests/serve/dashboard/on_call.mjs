@@ -48,7 +48,7 @@ const freeze = (key, reason) => api(`locks/${key}/freeze`, { reason, for_ms: 3_6
  */
 async function claim(key, owner) {
   const request = (place) =>
-    api(`locks/${key}/acquire`, { owner, ttl_ms: 600_000, wait_ms: 1, place });
+    api(`locks/${key}/acquire`, { owner, ttl_ms: 600_000, wait_ms: 1, keep_place: true, place });
   const { place } = await request();
   if (place) setInterval(() => request(place).catch(console.error), 4000).unref();
 }
@@ -230,7 +230,7 @@ const scenarios = {
     await request("pause the gateway");
     await browser.until(`${text("#state")} !== "live"`);
     assert.equal(await read(".head .faint"), "unknown");
-    assert.doesNotMatch(await read("main"), /is not held/);
+    assert.doesNotMatch(await read("main"), /is not held|No waiters/);
     await request("resume the gateway");
     await browser.until(`${text("#state")} === "live" && ${text(".head .faint")} === "free"`);
   },

@@ -71,7 +71,7 @@ fn hidden_keys_are_not_shown_as_an_empty_store() {
 
 #[test]
 fn the_store_page_reports_an_outage_despite_the_cache() {
-    let server = Redis::start();
+    let server = Redis::options().append_only().config("appendfsync", "everysec").start();
     let lab = Lab::patient(server.url());
     let gateway = lab.gateway(&[]);
     let mut scenario = start(&lab, &gateway, "the store page notices an outage");
