@@ -112,7 +112,10 @@ def post(kind, verb, **body):
             return json.load(answer)
     except urllib.error.HTTPError as error:
         with error:
-            raise Problem(json.load(error)) from None
+            problem = json.load(error)
+        if "action" in problem:  # the job does not run
+            return problem
+        raise Problem(problem) from None
 
 
 def gateway():
