@@ -441,11 +441,11 @@ export interface Decorator<Skipped = never> {
 }
 
 export interface ClientOptions {
-  /** For a gateway that wants a token. */
+  /** A gateway's access token. It overrides `?credentials_file=` and LEASEHOLD_ACCESS_TOKEN. */
   token?: string | null;
   /**
    * For addresses with https: the authority to trust in place of those of Node, and the certificate
-   * of the client with its key. All are texts in the format PEM.
+   * of the client with its key. All are PEM strings, and override the address's TLS options.
    */
   tls?: { ca?: string; cert?: string; key?: string };
   /** For a store: the properties that it must have, such as "survives-failover". */

@@ -49,7 +49,7 @@ function rejectStoreOptions({ demand, history, linger, credentials, credentialsC
   }
   if (linger) throw rejection("`linger` cannot be used with a gateway. Remove it, or connect directly to the store.");
   if (credentials || credentialsCommand) {
-    throw rejection("store credentials cannot be used with a gateway. Pass them to `leasehold serve`, and pass this client a `token`.");
+    throw rejection("store credentials cannot be used with a gateway. Pass them to `leasehold serve`, and give this client a `token` or `?credentials_file=PATH`.");
   }
   if (metricKeys) throw rejection("`metricKeys` cannot be used with a gateway. Pass `--metric-key` to `leasehold serve` instead.");
 }
@@ -83,7 +83,7 @@ class Client {
         new NativeTransport(addresses[0], { ...common, credentials, configured: CONFIGURED in options }));
       addresses = [transport.url];
     } else {
-      this.#gateways = new Gateways(addresses, token, { ...tls }, responseTimeout);
+      this.#gateways = new Gateways(addresses.map(String), token, { ...tls }, responseTimeout);
       rejectStoreOptions({ ...common, credentials });
       this.#transport = new GatewayTransport(this.#gateways, (...request) => this._ask(...request));
     }

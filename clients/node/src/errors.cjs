@@ -103,9 +103,7 @@ function notAcquired(key, wait, answer) {
   const note = holder?.note ? ` (${holder.note})` : "";
   const by = holder?.owner ? `: ${holder.owner} holds it${note}` : "";
   const within = wait > 0 ? `was not acquired within ${wait} ms` : "is not free";
-  const message = `the lock on ${key} ${within}${by}`;
-  // A waiter's response contains its queue token (`place`), which is a secret.
-  return "place" in answer ? new NotAcquired(message) : new NotAcquired(message, 409, answer);
+  return new NotAcquired(`the lock on ${key} ${within}${by}`, 409, answer);
 }
 
 /** Describes a pool for error messages. @param {string[]} keys */

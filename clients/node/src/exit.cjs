@@ -16,13 +16,22 @@ const WORKER_START_TIMEOUT = 10_000;
 const WORKER_SOURCE = `
 const { requests, done } = require("node:worker_threads").workerData;
 const reach = (state) => Atomics.store(done, 0, state) && Atomics.notify(done, 0);
-const send = ({ origin, body, ...options }, timeout) => new Promise((resolve) => {
-  const module = require(origin.startsWith("https:") ? "node:https" : "node:http");
-  const all = { ...options, method: "POST", timeout };
-  const request = module.request(origin, all, (answer) => {
+const agents = {};
+const send = ({ body, tokenFolder, ...options }, timeout) => new Promise((resolve) => {
+  const module = require("node:" + options.protocol.slice(0, -1));
+  const agent = (agents[options.protocol] ??= new module.Agent({ keepAlive: true }));
+  const request = module.request({ ...options, agent, timeout }, (answer) => {
     answer.resume().on("close", () => resolve([200, 410].includes(answer.statusCode)));
   });
-  request.on("error", () => resolve(false)).on("timeout", () => resolve(false)).end(body);
+  const end = ({ remoteAddress, remotePort }) => {
+    try {
+      const file = tokenFolder && tokenFolder + "/" + remoteAddress.replaceAll(":", "_") + "-" + remotePort;
+      if (file) request.setHeader("Authorization", "Bearer " + require("node:fs").readFileSync(file, "utf8").trim());
+    } catch {}
+    request.end(body);
+  };
+  request.once("socket", (socket) => (socket.connecting ? socket.once("connect", () => end(socket)) : end(socket)));
+  request.on("error", () => resolve(false)).on("timeout", () => resolve(false));
 });
 const work = async () => {
   for (let candidates; (candidates = requests.pop()); ) {
@@ -39,8 +48,8 @@ reach(1);`;
 /**
  * @typedef {object} Claim
  * @property {import("./transport.js").Gateways} gateways
- * @property {(code: number | null) => [string, import("./transport.js").JsonObject] | null} exitRequest The
- * path and the body of the request that releases it. A job run may get an exit code.
+ * @property {(code: number | null) => [string, import("./transport.js").JsonObject][]} exitRequests The
+ * paths and bodies of the requests that release it. A job run may get an exit code.
  */
 
 /** @type {Set<Claim>} */
@@ -48,14 +57,8 @@ const claims = new Set();
 
 /** @param {number} code @param {unknown[]} ended */
 function releaseClaims(code, ended) {
-  const requests = [...claims].flatMap((claim) => {
-    const request = claim.exitRequest(ended.includes(claim) ? code : null);
-    if (request === null) return [];
-    return [claim.gateways.inTurn().map((gateway) => {
-      const message = gateway.message(`v1/${request[0]}`, request[1]);
-      return { ...claim.gateways.tls, ...message, origin: gateway.url.origin };
-    })];
-  });
+  const requests = [...claims].flatMap((claim) => claim.exitRequests(ended.includes(claim) ? code : null)
+    .map(([path, body]) => claim.gateways.inTurn().map((gateway) => gateway.message(`v1/${path}`, body))));
   if (requests.length === 0) return;
   const done = new Int32Array(new SharedArrayBuffer(8)); // [state, number of releases]
   try {
@@ -81,4 +84,4 @@ function releaseAtExit(/** @type {Claim} */ claim) {
   return () => void claims.delete(claim);
 }
 
-module.exports = { claims, releaseAtExit };
+module.exports = { releaseAtExit };

@@ -2,7 +2,7 @@
 "use strict";
 
 const { Claims, checkMaxHold } = require("./http/claims.cjs");
-const { Deadlock, Invalid, NotAcquired, closedDuringWait, lost, notAcquired } = require("./errors.cjs");
+const { Deadlock, Invalid, NotAcquired, anyOf, closedDuringWait, lost, notAcquired } = require("./errors.cjs");
 const { ReleaseQueue } = require("./http/releases.cjs");
 const { REQUEST_TIMEOUT, pathOf } = require("./http/gateways.cjs");
 const { byBytes, plainFields } = require("./input.cjs");
@@ -26,7 +26,7 @@ class GatewayTransport {
 
   /** @param {import("./transport.js").Gateways} gateways @param {import("./transport.js").Send} send */
   constructor(gateways, send) {
-    this.name = gateways.inTurn().map(({ url }) => url.href).sort().join(" ");
+    this.name = gateways.inTurn().map(({ address }) => address.authority + address.prefix).sort().join(" ");
     this.#context = { gateways, send, releases: new ReleaseQueue(), renewals: new Renewals(gateways, send) };
     this.#claims = new Claims(this.#context);
     this.#limiter = new RateLimiter(this.#context);
@@ -123,12 +123,14 @@ class GatewayTransport {
 
   /** @type {Transport["acquireAny"]} */
   acquireAny(keys, options) {
-    return this.#untilClose(options, (own) => this.#claims.claimAny(keys, own));
+    const fields = { ...plainFields("acquire_any", options), keys };
+    return this.#untilClose(options, (own) => this.#claims.claim("pools", anyOf(keys), fields, own));
   }
 
   /** @type {Transport["idempotent"]} */
   idempotent(key, options) {
-    return this.#untilClose(options, (own) => this.#claims.beginIdempotent(key, own));
+    const fields = { ...plainFields("idempotent", options), fingerprint: options.fingerprint };
+    return this.#untilClose(options, (own) => this.#claims.begin("idempotency", key, fields, own.wait ?? Infinity, own));
   }
 
   /** @type {Transport["rebalance"]} */
@@ -169,7 +171,15 @@ class GatewayTransport {
 
   /** @type {Transport["begin"]} */
   begin(key, options) {
-    return this.#untilClose(options, (own) => this.#claims.begin(key, own));
+    /** @type {import("./transport.js").JsonObject} */
+    const fields = { ...plainFields("begin", options), migration: options.migration };
+    if (fields.cron && !fields.zone) {
+      // From these, the gateway decides whether the expression needs a zone.
+      const zones = [process.env.CRON_TZ, new Intl.DateTimeFormat().resolvedOptions().timeZone];
+      const reported = zones.filter((zone) => zone && !["UTC", "Etc/Unknown"].includes(zone));
+      if (reported.length > 0) fields.local_zones = reported;
+    }
+    return this.#untilClose(options, (own) => this.#claims.begin("jobs", key, fields, own.wait ?? 0, own));
   }
 
   /** @type {Transport["take"]} */

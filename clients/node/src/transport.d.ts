@@ -125,10 +125,8 @@ export type Send = (
 export interface SendOptions {
   /** When the caller's wait expires. After that, the response timeout applies. */
   until?: number;
-  /** Receives a successful response that arrives after the request was abandoned. */
+  /** Releases what a response grants after its request was abandoned. */
   late?: (answer: JsonObject) => void;
-  /** Called before the request is resent, and may change its body. */
-  again?: () => void;
   /** Uses the connection that is reserved for renewals. */
   isRenewal?: boolean;
   /** How many gateways to skip, starting with the preferred one. */
@@ -151,13 +149,16 @@ export interface Builtins {
   crypto: typeof import("node:crypto");
   dns: typeof import("node:dns");
   events: typeof import("node:events");
+  fs: typeof import("node:fs");
   http: typeof import("node:http");
   https: typeof import("node:https");
   os: typeof import("node:os");
   path: typeof import("node:path");
   perf_hooks: typeof import("node:perf_hooks");
+  querystring: typeof import("node:querystring");
   stream: typeof import("node:stream");
   timers: typeof import("node:timers");
+  tls: typeof import("node:tls");
   util: typeof import("node:util");
   worker_threads: typeof import("node:worker_threads");
   zlib: typeof import("node:zlib");

@@ -8,48 +8,8 @@ import { performance } from "node:perf_hooks";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Client, LeaseholdError, NotAcquired } from "../leasehold-client.mjs";
-import { first, gateways, patient, second, warnings } from "./site.mjs";
-
-test("a grant that was not answered is no refusal", async (context) => {
-  // This proxy loses each answer of the first gateway.
-  const proxy = http.createServer((request, response) => {
-    const { url, method, headers } = request;
-    const asking = http.request(gateways[0].address + url, { method, headers }, (answer) => {
-      answer.resume().on("end", () => response.destroy());
-    });
-    request.pipe(asking);
-  });
-  await once(proxy.listen(0, "127.0.0.1"), "listening");
-  context.after(() => proxy.close());
-  const lossy = () => patient([`http://127.0.0.1:${proxy.address().port}`, gateways[1].address]);
-  await Promise.all([0, 100].flatMap((wait) => [
-    assert.rejects(lossy().acquire(`lock ${wait}`, { wait }), /a response was lost/),
-    assert.rejects(lossy().campaign(`office ${wait}`, "", { wait }), /a response was lost/),
-  ]));
-  const held = await first.acquire("k", { owner: "other" });
-  await assert.rejects(lossy().acquire("k", { wait: 0 }), NotAcquired);
-  await held.release();
-});
-
-test("a refusal does not settle a lost answer", async (context) => {
-  const [wait, clock] = [60_000, performance.now.bind(performance)];
-  let ahead = 0;
-  context.mock.method(performance, "now", () => clock() + ahead);
-  const failures = [
-    new LeaseholdError("no answer", null, { isDoubtful: true }),
-    new LeaseholdError("too many wait", 429),
-    new LeaseholdError("it is not free", 409),
-  ];
-  class Refused extends Client {
-    async _ask(...request) {
-      if (failures.length === 0) return super._ask(...request);
-      if (failures.length === 1) ahead = wait; // the wait ends with this answer
-      throw failures.shift();
-    }
-  }
-  await assert.rejects(new Refused(gateways[0].address).acquire("k", { wait }), /a response was lost/);
-});
+import { Client, LeaseholdError } from "../leasehold-client.mjs";
+import { gateways, second, warnings } from "./site.mjs";
 
 test("a grant that always comes late ends with the wait", async (context) => {
   let answers = 0;

@@ -105,8 +105,9 @@ test("the next gateway gets the rest of the wait", async (context) => {
   // The answer of each gateway takes 20 s.
   context.mock.method(performance, "now", () => clock() + 20_000 * waits.length);
   const slow = http.createServer(async (request, response) => {
-    if (request.method === "GET") response.end(); // a probe
-    else if (waits.push((await json(request)).wait_ms) === 1) response.destroy();
+    const { place, wait_ms: wait } = request.method === "GET" ? {} : await json(request);
+    if (!place) response.writeHead(202).end('{"place":"p","held":true}'); // also a probe or the release
+    else if (waits.push(wait) === 1) response.destroy();
     else response.writeHead(422).end("{}");
   });
   await once(slow.listen(0, "127.0.0.1"), "listening");
@@ -160,7 +161,7 @@ with socket.create_server(("127.0.0.1", 0), backlog=0) as silent:
   const begun = now();
   await (await client.acquire("k")).release();
   assert.ok(now() - begun < 40_000);
-  // With a doubt, a try would wait for the end of a lease of its own.
+  // A request that was never sent is not resent.
   const alone = new Client(`http://127.0.0.1:${port}`);
   await assert.rejects(alone._ask("jobs", null, 100), ({ answer }) => !answer.isDoubtful);
 });

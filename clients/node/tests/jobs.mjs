@@ -23,22 +23,6 @@ test("work that fails in each period is not repeated for ever", async () => {
   }));
 });
 
-test("a job whose beginning was not answered is done", async () => {
-  class Lossy extends Client {
-    async _ask(...request) {
-      const { sent, answer } = await super._ask(...request);
-      if (this.lost || answer.outcome !== "turn") return { sent, answer };
-      this.lost = answer;
-      const next = await super._ask(...request);
-      return { ...next, answer: { ...next.answer, isDoubtful: true } };
-    }
-  }
-  const options = { version: "1", ttl: 6_000 };
-  const turn = await new Lossy(gateways[0].address).begin("unanswered", options);
-  assert.notEqual(turn, null, "nobody does it");
-  await turn.succeed();
-});
-
 test("a wait for a job makes nobody late", async () => {
   const limits = [];
   const turn = await second.begin("late", { version: "1" });

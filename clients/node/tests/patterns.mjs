@@ -103,20 +103,11 @@ test("a wait for a pool leaves no place behind", async () => {
 });
 
 if (!isNative) {
-  test("the places in a pool go to no second gateway", async () => {
+  test("a pool's places move to the next gateway", async () => {
     const held = await second.acquire("seat");
-    const sent = [];
-    const ask = both._ask;
-    both._ask = (path, body, ...others) => {
-      if (path !== "acquire-any") return ask.call(both, path, body, ...others);
-      if (sent.push({ body, places: body.places.length }) === 1) body.lock.wait_ms = 1;
-      return ask.call(both, path, body, ...others);
-    };
-    const waiting = both.withAnyLock(["seat"], ({ key }) => key);
-    await until(() => sent.length === 2);
-    assert.equal(sent[1].places, 1);
+    const waiting = both.withAnyLock(["seat"], ({ key }) => key, { ttl: 3_600_000 });
+    await waiters("seat", 1);
     await gateways[0].kill();
-    await until(() => sent[1].body.places.length === 0);
     await held.release();
     assert.equal(await waiting, "seat");
   });

@@ -121,11 +121,13 @@ class Calls:
                 "settings in its URL."
             )
         if not self._is_store:
-            from .http.transport import GatewayTransport, checked_tls
-
             # Import now, because a finalizer that takes a lock cannot import modules.
-            settings = (addresses, token, checked_tls(addresses, token, tls), timeout)
-            self._open_gateways: Callable[[], Transport] = lambda: GatewayTransport(*settings)
+            from .http.access import GatewayAccess
+            from .http.addresses import parse_addresses
+            from .http.transport import GatewayTransport
+
+            access = [GatewayAccess(it, token, tls) for it in parse_addresses(addresses)]
+            self._open_gateways: Callable[[], Transport] = lambda: GatewayTransport(access, timeout)
             if demand is not None:
                 raise Unsupported(
                     "`demand` is not supported with a gateway. Use `leasehold serve --demand`."
@@ -141,7 +143,7 @@ class Calls:
             if credentials is not None or command is not None:
                 raise Unsupported(
                     "store credentials are not supported with a gateway. Pass them to `leasehold "
-                    "serve`, and pass the gateway's `token` to this client."
+                    "serve`, and give this client a `token` or `?credentials_file=PATH`."
                 )
             if keys is not None:
                 raise Unsupported(

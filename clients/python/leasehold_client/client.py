@@ -52,7 +52,8 @@ class Client(Recipes, JobControls):
     addresses. A client is thread-safe, works after a fork and can be pickled. Leaving its `with` or
     `async with` block closes it. A duration is a number of seconds or a `timedelta`.
 
-        tls      an SSL context with your own CA or certificate, for https gateways
+        token    a gateway's access token. Overrides `?credentials_file=` and LEASEHOLD_ACCESS_TOKEN
+        tls      an SSL context for https gateways. Overrides `?ca=`, `?cert=` and `?key=`
         demand   properties that the store must have, such as "line,survives-crash"
         history  True records locks and job runs, and False nothing. Default: job runs only
         linger   keeps a released lock this long, so relocking needs no request. Others wait longer

@@ -180,14 +180,10 @@ def closed_during_wait() -> Invalid:
     return Invalid("the client was closed during the wait, so no lock was acquired", 422)
 
 
-def holder_in(response: JsonObject) -> JsonObject:
-    holder = response.get("holder")
-    return holder if isinstance(holder, dict) else {}
-
-
 def held_by(response: JsonObject, what: str = "it") -> str:
     """Returns a message suffix that names the holder, if the store knows it."""
-    by, note = holder_in(response).get("owner"), holder_in(response).get("note")
+    holder = response["holder"] if isinstance(response.get("holder"), dict) else {}
+    by, note = holder.get("owner"), holder.get("note")
     return f": {by} holds {what}" + (f" ({note})" if note else "") if by else ""
 
 

@@ -109,6 +109,8 @@ class GatewaysTest(SiteTest):
 
         class Slow(Meddling):
             def _send(self, _, path, body, *others):
+                if not body.get("place"):
+                    return 202, {"place": "p", "held": True}  # also for the release
                 waits.append(body["wait_ms"])
                 if len(waits) == 1:
                     raise TimeoutError

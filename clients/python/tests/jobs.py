@@ -4,7 +4,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from leasehold_client import JobMissed
-from tests.site import Lossy, Meddling, SiteTest, gateway_only
+from tests.site import Meddling, SiteTest, gateway_only
 
 
 class JobsTest(SiteTest):
@@ -44,10 +44,3 @@ class JobsTest(SiteTest):
         self.assertIsNone(waiting.begin("late", version="1", wait=None, no_later_than=60.0))
         self.assertEqual(limits, sorted(set(limits)))
         self.assertGreaterEqual(limits[0], 60_000)
-
-    @gateway_only
-    def test_a_job_whose_beginning_was_not_answered_is_done(self):
-        client = Lossy(*self.addresses)
-        turn = client.begin("unanswered", version="1", ttl=6.0)
-        self.assertIsNotNone(turn, "nobody does it")
-        turn.succeed()

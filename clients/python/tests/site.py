@@ -241,19 +241,6 @@ class Meddling(Client):
         return BackgroundTask(type(gateway).exchange(gateway, path, *rest)).block(None)
 
 
-class Lossy(Meddling):
-    """Loses the first answer."""
-
-    lost = False
-
-    def _send(self, *request):
-        answer = super()._send(*request)
-        if not self.lost:
-            self.lost = True
-            raise ConnectionResetError
-        return answer
-
-
 class SiteTest(unittest.TestCase):
     """Each case has two gateways, and a client for each and for both."""
 

@@ -3,30 +3,27 @@
 // queue token (`place`) that keeps the caller's position in the next poll.
 "use strict";
 
-const errors = require("../errors.cjs");
-const { LostResponseTracker } = require("./lost-responses.cjs");
+const {
+  OUTAGE_STATUSES, Invalid, LeaseholdError, NotAcquired, Unavailable, notAcquired, problemOf, requestError,
+} = require("../errors.cjs");
 const { releaseAtExit } = require("../exit.cjs");
-const { REQUEST_TIMEOUT, FINAL_STATUSES, pathOf } = require("./gateways.cjs");
+const { REQUEST_TIMEOUT, FINAL_STATUSES, newRequestId, pathOf } = require("./gateways.cjs");
 const { builtin } = require("../host.cjs");
-const { plainFields, whole } = require("../input.cjs");
+const { whole } = require("../input.cjs");
 const { GatewayLease, releaseRequest } = require("./leases.cjs");
 const { DeadlockDetection } = require("./deadlocks.cjs");
 const { Queues } = require("./queues.cjs");
+const { isSettled } = require("./responses.cjs");
 const { Backoff, now, setTimeout, sleep } = require("../time.cjs");
 const { warn } = require("../warnings.cjs");
 
 const os = builtin("os");
 
-const {
-  OUTAGE_STATUSES, InProgress, Invalid, LeaseholdError, NotAcquired, Unavailable, anyOf, notAcquired,
-  problemOf, requestError,
-} = errors;
-
 /** @typedef {import("../transport.js").JsonObject} JsonObject */
 /** @typedef {import("../transport.js").LockRequest} LockRequest */
 
-/** The longest long poll. */
-const MAX_POLL = 50_000;
+/** The poll until a call has its queue token, and the longest long poll. */
+const [FIRST_POLL, MAX_POLL] = [100, 50_000];
 /**
  * The longest poll for an idempotency key, where a gateway may only report a store outage after the
  * poll.
@@ -44,9 +41,15 @@ const MAX_NESTED_WAITERS = 64;
  */
 const QUEUEABLE_FIELDS = ["note", "shared", "slots", "stored_slots", "units"];
 
-/** Whether to retry after this error. @param {import("../transport.js").LeaseholdError} error */
-const isRetryable = ({ status, answer }) => [409, 410, 429, ...OUTAGE_STATUSES].includes(status) &&
-  !["disagrees", "deadlock", "superseded"].includes(problemOf(answer));
+/** The last path segment for each kind of claim. A `begin` has no queue. */
+const VERBS = { locks: "acquire", elections: "campaign", pools: "acquire-any", jobs: "begin", idempotency: "begin" };
+
+/** Whether a wait continues after this error. @param {import("../transport.js").LeaseholdError} error */
+function isRetryable({ status, answer }) {
+  if (status !== 409) return [410, 429, ...OUTAGE_STATUSES].includes(status);
+  if ("action" in answer) return answer.outcome === "running" || Boolean(answer.holder); // or frozen
+  return ["held", "in-progress"].includes(problemOf(answer));
+}
 
 /**
  * Returns the default owner name. Under `leasehold run` it includes the outer holder, so that
@@ -80,7 +83,7 @@ class Claims {
 
   /**
    * Queues waiters locally, so that only one per key is in the store's queue at a time.
-   * @param {"locks" | "elections"} kind @param {string} key @param {JsonObject} fields
+   * @param {"locks" | "elections" | "pools"} kind @param {string} key @param {JsonObject} fields
    * @param {LockRequest} options
    */
   async claim(kind, key, fields, options) {
@@ -122,198 +125,98 @@ class Claims {
   }
 
   /**
-   * @param {"locks" | "elections"} kind @param {string} key @param {JsonObject} fields
+   * Polls until the claim is granted or the wait fails.
+   * @param {keyof typeof VERBS} route @param {string} key @param {JsonObject} fields
    * @param {number} until @param {LockRequest} options
    */
-  async #send(kind, key, fields, until, options) {
+  async #send(route, key, fields, until, options) {
     const { ttl = DEFAULT_TTL, wait = Infinity, owner = defaultOwner(), signal, maxHold } = options;
-    const { gateways } = this.#context;
-    const path = pathOf(kind, key, kind === "locks" ? "acquire" : "campaign");
+    const [{ gateways, releases }, startedAt, hasQueue] = [this.#context, now(), VERBS[route] !== "begin"];
+    const path = route === "pools" ? VERBS.pools : pathOf(route, key, VERBS[route]);
+    const kind = route === "jobs" || route === "elections" ? route : "locks";
     /** @type {JsonObject} */
-    const body = { ...fields, ttl_ms: whole(ttl), owner, place: null };
-    const late = (/** @type {JsonObject} */ answer) => this.#releaseClaim(kind, key, answer);
-    const forget = releaseAtExit({ gateways, exitRequest: () => body.place && releaseRequest(kind, key, body) });
-    const [deadlocks, tracker] = [new DeadlockDetection(key, options), new LostResponseTracker(key, body, options)];
-    const rejection = (/** @type {JsonObject} */ answer) =>
-      tracker.unavailableIfLost(notAcquired(key, wait, answer), answer);
-    let backoff = new Backoff(2_000);
+    const body = { ...fields, ttl_ms: whole(ttl), owner, request_id: newRequestId(), place: null };
+    /** @returns {JsonObject[]} */
+    const places = () => (typeof body.place === "string" ? [{ key, place: body.place }] : body.place ?? []);
+    const release = (claims = places()) =>
+      Promise.allSettled(claims.map((it) => releases.runQueued(() => this.#releaseClaim(kind, it.key, it))));
+    const late = (/** @type {JsonObject} */ answer) =>
+      release([...(route === "pools" ? answer.places : []), hasQueue ? answer : answer.turn].filter((it) => it.token ?? it.place));
+    const forget = releaseAtExit({ gateways, exitRequests: () => places().map((it) => releaseRequest(kind, it.key, it)) });
+    const [deadlocks, poll] = [new DeadlockDetection(key, options), route === "idempotency" ? MAX_IDEMPOTENCY_POLL : MAX_POLL];
+    // Poll briefly until there is a queue token, or a 409 shows that there will be none. A resent
+    // request needs the token on ZooKeeper, and to leave the queue if it is aborted.
+    let [backoff, longest] = [new Backoff(2_000), hasQueue ? FIRST_POLL : poll];
     try {
       for (;;) {
         signal?.throwIfAborted();
-        // Get a queue token quickly, or the gateway would treat a retry as the newest request.
-        const longest = Math.min(fields.newest && !body.place ? 1 : MAX_POLL, deadlocks.longest);
-        const reply = await tracker.watch(() => this.#poll(path, body, signal, { until, late }, longest));
+        const [polledAt, left] = [now(), Math.min(body.place ? poll : longest, Math.max(0, until - now()))];
+        // The time spent waiting for another run does not count as lateness.
+        if ("no_later_than_ms" in fields) body.no_later_than_ms = whole(fields.no_later_than_ms + polledAt - startedAt);
+        if (route !== "jobs") body.wait_ms = Math.round(left);
+        if (hasQueue) body.keep_place = body.wait_ms > 0 || null;
+        // The gateway waits for a job that is due soon.
+        const timeout = route === "jobs" ? MAX_POLL + REQUEST_TIMEOUT : left + gateways.responseAllowance(until - polledAt - left);
+        const reply = await this.#context.send(path, body, timeout, signal, { until, late })
+          .catch((error) => requestError(error, signal));
         const { answer } = reply;
         if (reply instanceof LeaseholdError) {
           const { status } = reply;
-          if (status === 410 || (now() < until && tracker.isSelfSuperseded(reply))) {
-            // A queue entry may remain after the slot count changed, or after it was superseded.
-            if (body.place && (fields.stored_slots || fields.newest)) late({ ...body });
-            if (body.place) [body.place, backoff] = [null, new Backoff(2_000)];
-          } else if (!isRetryable(reply)) throw reply;
-          if (now() >= until) throw status === 409 ? rejection(answer) : expiredAsUnavailable(reply);
+          if (!isRetryable(reply)) throw reply;
+          if (body.place && (status === 409 || status === 410)) {
+            void release();
+            [body.place, backoff] = [null, new Backoff(2_000)];
+          } else if (status === 409 && body.wait_ms) longest = poll;
+          if (now() >= until) throw hasQueue && status === 409 ? notAcquired(key, wait, answer) : reply;
           gateways.noteOutage(reply);
           deadlocks.addHolds(body);
-        } else if (answer.token !== undefined) {
-          const { place } = body;
-          body.place = answer.token; // so that it is released if the fencing token is too large
-          const lease = new GatewayLease(this.#context, kind, answer, reply.sent, ttl);
-          // After a late grant, a new claim would supersede the callers that have arrived since.
-          const isLate = answer.waited_ms > ttl || lease.remaining() <= 0;
-          body.place = fields.newest && isLate && now() < until ? place : null;
-          if (body.place) {
-            lease.detach();
-            continue;
-          }
-          if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
-        } else {
-          body.place = answer.place;
-          if (!body.wait_ms && now() >= until) throw rejection(answer);
+        } else if (hasQueue && answer.token === undefined) {
+          body.place = route === "pools" ? answer.places : answer.place;
+          if (!body.wait_ms && now() >= until) throw notAcquired(key, wait, { holder: answer.holder });
           deadlocks.addHolds(body);
           deadlocks.handleResponse(answer, body);
           continue;
+        } else {
+          const [{ place, request_id: id }, grant] = [body, hasQueue ? answer : answer.turn];
+          const others = route === "pools" ? answer.places : [];
+          body.place = [...others, grant]; // released if the fencing token is too large
+          const lease = new GatewayLease(this.#context, kind, grant, reply.sent, ttl);
+          // After a late grant, a new claim would supersede the callers that have arrived since.
+          if (fields.newest && place && now() < until && (grant.waited_ms > ttl || lease.remaining() <= 0)) {
+            body.place = place;
+            lease.detach();
+            continue;
+          }
+          [lease.onEnd, body.request_id] = [id.retire, newRequestId()];
+          if (others.length > 0) await release((body.place = others));
+          body.place = null;
+          if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
         }
-        await sleep(Math.min(backoff.next(), until - now()), signal);
+        await sleep(Math.min(polledAt + backoff.next(), until) - now(), signal); // The poll is part of the backoff.
       }
     } catch (error) {
-      if (body.place) await gateways.cleanUp(this.#releaseClaim(kind, key, body).finally(forget), error);
+      body.request_id.retire();
+      if (body.place) await gateways.cleanUp(release().finally(forget), error);
       throw error;
     } finally {
       if (!body.place) forget();
     }
   }
 
-  /** @param {string} key @param {import("../transport.js").JobRequest} options */
-  async begin(key, options) {
-    const { ttl = DEFAULT_TTL, wait = 0, owner = defaultOwner(), signal, noLaterThan, maxHold, migration } = options;
-    /** @type {JsonObject} */
-    const body = { ...plainFields("begin", options), ttl_ms: whole(ttl), owner, migration };
-    if (body.cron && !body.zone) {
-      // From these, the gateway decides whether the expression needs a zone.
-      const zones = [process.env.CRON_TZ, new Intl.DateTimeFormat().resolvedOptions().timeZone];
-      const reported = zones.filter((zone) => zone && !["UTC", "Etc/Unknown"].includes(zone));
-      if (reported.length > 0) body.local_zones = reported;
-    }
-    checkMaxHold(options);
-    const late = (/** @type {JsonObject} */ { turn }) => turn && this.#releaseClaim("jobs", key, turn);
-    const [startedAt, path, backoff] = [now(), pathOf("jobs", key, "begin"), new Backoff(2_000)];
-    const tracker = new LostResponseTracker(key, body, options);
-    let until = startedAt + wait;
-    for (; ; await sleep(Math.min(backoff.next(), until - now()), signal)) {
-      // The time spent waiting for another run does not count as lateness.
-      if (noLaterThan !== undefined) body.no_later_than_ms = whole(noLaterThan + now() - startedAt);
-      // The gateway waits for a job that is due soon.
-      const reply = await tracker.watch(() => this.#context
-        .send(path, body, MAX_POLL + REQUEST_TIMEOUT, signal, { until, late })
-        .catch((error) => requestError(error, signal)));
-      const { answer } = reply;
-      if (reply instanceof LeaseholdError) {
-        // After 410, the hold was lost before the run began.
-        if (![410, 429, ...OUTAGE_STATUSES].includes(reply.status) || now() >= until) throw expiredAsUnavailable(reply);
-        this.#context.gateways.noteOutage(reply);
-      } else if (answer.outcome === "turn") {
-        const lease = new GatewayLease(this.#context, "jobs", answer.turn, reply.sent, ttl);
-        if (await this.#isUsable(lease, until, signal)) return { lease: lease.limit(maxHold) };
-      } else if (!tracker.allowExtraRetry(answer)) {
-        // Others skip a job that a lost request holds, so wait for that lease to expire.
-        until = tracker.extendDeadline(answer, startedAt + wait);
-        const isHeld = answer.outcome === "running" || Boolean(answer.holder); // or frozen
-        if (!isHeld || now() >= until) return { ...answer, lease: undefined };
-      }
-    }
-  }
-
-  /** @param {string} key @param {import("../transport.js").IdempotencyRequest} options */
-  async beginIdempotent(key, options) {
-    checkMaxHold(options);
-    const { ttl = DEFAULT_TTL, wait = Infinity, owner = defaultOwner(), signal, maxHold, fingerprint } = options;
-    /** @type {JsonObject} */
-    const body = { ...plainFields("idempotent", options), fingerprint, ttl_ms: whole(ttl), owner };
-    const late = (/** @type {JsonObject} */ { turn }) => turn && this.#releaseClaim("locks", key, turn);
-    const [until, path, backoff] = [now() + wait, pathOf("idempotency", key, "begin"), new Backoff(2_000)];
-    const tracker = new LostResponseTracker(key, body, options);
-    for (let next, end = until; ; await sleep(Math.min(next, end) - now(), signal)) {
-      next = now() + backoff.next(); // The long poll is part of the backoff.
-      const reply = await tracker.watch(() => this.#poll(path, body, signal, { until, late }, MAX_IDEMPOTENCY_POLL));
-      if (reply instanceof LeaseholdError) {
-        const isBusy = reply instanceof InProgress;
-        end = isBusy && !tracker.isLost ? tracker.extendDeadline(reply.answer, until) : until;
-        if (!isRetryable(reply) || now() >= end) throw isBusy ? tracker.unavailableIfLost(reply, reply.answer)
-          : expiredAsUnavailable(reply);
-        this.#context.gateways.noteOutage(reply);
-        continue;
-      }
-      if (reply.answer.turn === null) return { result: reply.answer.result };
-      const lease = new GatewayLease(this.#context, "locks", reply.answer.turn, reply.sent, ttl);
-      if (await this.#isUsable(lease, until, signal)) return { lease: lease.limit(maxHold) };
-    }
-  }
-
   /**
-   * Acquires any member of a pool. After a failed request, it leaves all queues and starts over.
-   * The gateway does not remove queue entries whose tokens this client has sent, even after a
-   * grant, so the client releases them itself.
-   * @param {string[]} keys @param {LockRequest} options
+   * Starts a job run or an idempotency key's work, or returns why there is nothing to do.
+   * @param {"jobs" | "idempotency"} route @param {string} key @param {JsonObject} fields
+   * @param {number} wait @param {LockRequest} options
    */
-  async claimAny(keys, options) {
+  async begin(route, key, fields, wait, options) {
     checkMaxHold(options);
-    const { ttl = DEFAULT_TTL, wait = Infinity, owner = defaultOwner(), signal, maxHold } = options;
-    const { gateways, releases } = this.#context;
-    const lock = { ...plainFields("acquire_any", options), ttl_ms: whole(ttl), owner };
-    const body = { keys, lock, places: /** @type {JsonObject[]} */ ([]) };
-    const releaseClaim = (/** @type {JsonObject[]} */ claims) => Promise.all(claims.map((claim) =>
-      releases.runQueued(() => this.#releaseClaim("locks", claim.key, claim)).catch(() => {})));
-    /** @type {(() => void)[]} */
-    let forgets = [];
-    const keep = (/** @type {JsonObject[]} */ places) => {
-      for (const forget of forgets) forget();
-      body.places = places;
-      forgets = places.map((it) => releaseAtExit({ gateways, exitRequest: () => releaseRequest("locks", it.key, it) }));
-    };
-    const leave = () => {
-      const [places, own] = [body.places.splice(0), forgets.splice(0)];
-      return releaseClaim(places).finally(() => own.forEach((forget) => forget()));
-    };
-    const late = (/** @type {JsonObject} */ answer) =>
-      releaseClaim([...(answer.places ?? []), ...("token" in answer ? [answer] : [])]);
-    const [until, backoff, tracker] = [now() + wait, new Backoff(2_000), new LostResponseTracker(anyOf(keys), lock, options)];
     try {
-      for (;;) {
-        const reply = await tracker.watch(() => this.#poll("acquire-any", body, signal, { until, late, again: leave }));
-        const { answer } = reply;
-        if (reply instanceof LeaseholdError) {
-          if (!isRetryable(reply) || (reply.status !== 409 && now() >= until)) throw expiredAsUnavailable(reply);
-          gateways.noteOutage(reply);
-          void leave();
-        } else if (answer.token === undefined) {
-          keep(answer.places);
-        } else {
-          keep([...answer.places, answer]); // released if the fencing token is too large
-          const lease = new GatewayLease(this.#context, "locks", answer, reply.sent, ttl);
-          keep(answer.places);
-          await leave();
-          if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
-        }
-        // The response only names the first member's holder, so a lost request may hold another.
-        if (now() >= until) throw tracker.unavailableIfLost(notAcquired(anyOf(keys), wait, { holder: answer.holder }), {});
-        if (body.places.length === 0) await sleep(Math.min(backoff.next(), until - now()), signal);
-      }
+      return { lease: await this.#send(route, key, fields, now() + wait, options) };
     } catch (error) {
-      await gateways.cleanUp(leave(), error);
+      const { status, answer } = requestError(error, options.signal);
+      if (status === 409 && isSettled(answer)) return { ...answer, lease: undefined };
       throw error;
     }
-  }
-
-  /**
-   * Sends one long poll, and returns its reply or its error.
-   * @param {string} path @param {JsonObject} body @param {AbortSignal | undefined} signal
-   * @param {import("../transport.js").SendOptions & { until: number }} sendOptions
-   */
-  #poll(path, body, signal, sendOptions, longest = MAX_POLL) {
-    const left = Math.min(longest, Math.max(0, sendOptions.until - now()));
-    (body.lock ?? body).wait_ms = Math.round(left);
-    const timeout = left + this.#context.gateways.responseAllowance(sendOptions.until - now() - left);
-    return this.#context.send(path, body, timeout, signal, sendOptions).catch((error) => requestError(error, signal));
   }
 
   /**
@@ -346,11 +249,6 @@ class Claims {
     this.#wasLate = true;
     return false;
   }
-}
-
-/** Reports an expired claim as `Unavailable`, not `Lost`, since the caller never held it. */
-function expiredAsUnavailable(/** @type {import("../transport.js").LeaseholdError} */ error) {
-  return error.status === 410 ? new Unavailable(error.message, 410, error.answer) : error;
 }
 
 module.exports = { Claims, checkMaxHold };

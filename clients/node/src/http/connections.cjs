@@ -1,6 +1,7 @@
 // Persistent connections to a gateway, shared by all clients in a thread.
 "use strict";
 
+const { addGeneratedToken } = require("./access.cjs");
 const { builtin } = require("../host.cjs");
 const { setLoopAwareTimeout, clearTimeout, setTimeout } = require("../time.cjs");
 
@@ -25,9 +26,6 @@ const opened = new WeakSet();
 
 /** A connection pool. Each agent manages one connection, and reconnects if it is lost. */
 class Pool {
-  #url;
-  #tls;
-  #module;
   /** @type {import("node:http").Agent[]} */
   #idle = [];
   /** @type {import("node:http").Agent | undefined} The connection reserved for renewals. */
@@ -39,19 +37,11 @@ class Pool {
   /** @type {Map<boolean, any[]>} The last result of a lookup, with and without `all`. */
   #found = new Map();
 
-  /** @param {URL} url @param {Tls} tls */
-  static of(url, tls) {
-    const name = JSON.stringify([url.origin, tls.ca, tls.cert, tls.key]);
-    const pool = pools.get(name) ?? new Pool(url, tls);
+  /** @param {string} name Identifies the server and the TLS settings. */
+  static of(name) {
+    const pool = pools.get(name) ?? new Pool();
     pools.set(name, pool);
     return pool;
-  }
-
-  /** @param {URL} url @param {Tls} tls */
-  constructor(url, tls) {
-    this.#url = url;
-    this.#tls = tls;
-    this.#module = url.protocol === "https:" ? https : http;
   }
 
   /**
@@ -72,24 +62,25 @@ class Pool {
   }
 
   /**
-   * @param {{ path: string, headers: import("node:http").OutgoingHttpHeaders, body: string | null }} message
+   * @param {import("node:https").RequestOptions & { body: string | null, tokenFolder?: string }} message
    * @param {{ isRenewal?: boolean, isFresh?: boolean }} sendOptions
    */
-  send({ path, headers, body }, { isRenewal = false, isFresh = false }) {
+  send({ body, tokenFolder, ...options }, { isRenewal = false, isFresh = false }) {
+    const { Agent, request: start } = options.protocol === "https:" ? https : http;
     const agent = (isFresh ? undefined : this.#take(isRenewal)) ??
-      new this.#module.Agent({ keepAlive: true, maxSockets: 1, timeout: IDLE_TIMEOUT });
-    const method = body ? "POST" : "GET";
-    const options = { ...this.#tls, method, path, headers, agent, lookup: this.#lookup };
-    const request = this.#module.request(this.#url, options);
+      new Agent({ keepAlive: true, maxSockets: 1, timeout: IDLE_TIMEOUT });
+    const request = start({ ...options, agent, lookup: this.#lookup });
+    const end = (/** @type {import("node:net").Socket} */ socket) => {
+      if (tokenFolder) addGeneratedToken(request, socket, tokenFolder);
+      request.end(body);
+    };
     const closeCount = this.#closeCount;
-    const exchange = new Exchange(request, (isIntact) => {
+    return new Exchange(request, end, (isIntact) => {
       const isReusable = isIntact && (closeCount === this.#closeCount || (isRenewal && this.#keepers > 0));
       if (isReusable && isRenewal && !this.#kept) this.#kept = agent;
       else if (isReusable && this.#idle.length < MAX_IDLE_CONNECTIONS) this.#idle.push(agent);
       else agent.destroy();
     });
-    request.end(body);
-    return exchange;
   }
 
   /** @param {boolean} isRenewal */
@@ -131,13 +122,17 @@ class Exchange {
   #returnToPool;
   #isHalfClosed = false;
 
-  /** @param {import("node:http").ClientRequest} request @param {(isReusable: boolean) => void} returnToPool */
-  constructor(request, returnToPool) {
+  /**
+   * @param {import("node:http").ClientRequest} request
+   * @param {(socket: import("node:net").Socket) => void} onConnect Sends the request.
+   * @param {(isReusable: boolean) => void} returnToPool
+   */
+  constructor(request, onConnect, returnToPool) {
     this.#request = request;
     this.#returnToPool = returnToPool;
     request.once("socket", (socket) => {
       this.isSent = this.isReused = opened.has(socket);
-      if (this.isReused) return;
+      if (this.isReused) return onConnect(socket);
       const cancelTimeout = setLoopAwareTimeout(CONNECT_TIMEOUT, () => {
         request.destroy(new Error(`connecting timed out after ${CONNECT_TIMEOUT} ms`));
       });
@@ -145,6 +140,7 @@ class Exchange {
         cancelTimeout();
         opened.add(socket);
         this.isSent = true;
+        onConnect(socket);
       });
     });
     /** @type {Promise<import("node:http").IncomingMessage>} */

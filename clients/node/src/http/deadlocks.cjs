@@ -6,8 +6,6 @@ const { warn } = require("../warnings.cjs");
 
 /** @typedef {import("../transport.js").JsonObject} JsonObject */
 
-/** How long the first request waits without listing the enclosing holds. */
-const FIRST_POLL_TIMEOUT = 100;
 /** The maximum number of holds that a gateway accepts. */
 const MAX_ENCLOSING_HOLDS = 128;
 
@@ -26,11 +24,6 @@ class DeadlockDetection {
     this.#key = key;
     this.#within = within;
     this.#fails = Boolean(failOnDeadlock);
-  }
-
-  /** The maximum wait for the next request. */
-  get longest() {
-    return this.#within ? FIRST_POLL_TIMEOUT : Infinity;
   }
 
   /**

@@ -2,6 +2,7 @@
 "use strict";
 
 const { version } = require("../../package.json");
+const { accessTo, tokenFolder } = require("./access.cjs");
 const { read } = require("./responses.cjs");
 const { Pool } = require("./connections.cjs");
 const { mayBeTooOld, rejectOldGateway, withMinVersion } = require("./versions.cjs");
@@ -36,25 +37,24 @@ class NoResponse extends Error {
 class RequestTimeout extends Error {}
 
 class Gateway {
-  #token;
   #pool;
   #timeout;
   #hasResponded = false;
   #keepsConnection = false;
   /** When a response last proved that the store is responding too. */
-  #served = -Infinity;
+  served = -Infinity;
   /** @type {Map<string, Promise<boolean>>} Concurrent requests share a probe. */
   #probes = new Map();
 
   /**
-   * @param {URL} url @param {string | null} token @param {import("./connections.cjs").Tls} tls
-   * @param {number} [timeout]
+   * @param {import("./addresses.cjs").Address} address @param {string | null} token
+   * @param {import("./connections.cjs").Tls} tls @param {number} [timeout]
    */
-  constructor(url, token, tls, timeout) {
+  constructor(address, token, tls, timeout) {
     this.#timeout = timeout;
-    this.url = url;
-    this.#token = token;
-    this.#pool = Pool.of(url, tls);
+    this.address = address;
+    this.access = accessTo(address, token, tls);
+    this.#pool = Pool.of(JSON.stringify([address.protocol, address.authority, address.files, tls]));
   }
 
   keepConnection() {
@@ -73,17 +73,22 @@ class Gateway {
 
   /** @param {string} path @param {JsonObject | null} fields */
   message(path, fields) {
+    const [{ protocol, host, port, prefix }, token] = [this.address, this.access.token()];
     /** @type {import("node:http").OutgoingHttpHeaders} */
     const headers = { "User-Agent": USER_AGENT };
-    if (this.#token !== null) headers.Authorization = `Bearer ${this.#token}`;
+    if (token) headers.Authorization = `Bearer ${token}`;
+    if (fields && path === "v1/acquire-any") {
+      const { keys, place, ...lock } = fields; // a pool's `place` is a list of keys and tokens
+      fields = { keys, lock, places: place };
+    }
     // Omit null fields.
     const body = fields && JSON.stringify(withMinVersion(fields), (_, value) => value ?? undefined);
     if (body) {
       headers["Content-Type"] = "application/json";
       headers["Content-Length"] = Buffer.byteLength(body);
     }
-    // Avoid `URL`, which would normalize a key such as `..`.
-    return { path: `${this.url.pathname.replace(/\/$/, "")}/${path}`, headers, body };
+    const target = { protocol, host, port, method: body ? "POST" : "GET", path: `${prefix}/${path}` };
+    return { ...this.access.tls(), ...target, headers, body, tokenFolder: token === null ? tokenFolder() : undefined };
   }
 
   /** Starts a request for an endless stream. @param {string} path */
@@ -121,11 +126,11 @@ class Gateway {
     } finally {
       for (const stop of stops) stop();
     }
-    if ([200, 202, 409].includes(reply.status) && !sendOptions.isRenewal) this.#served = now();
+    if ([200, 202, 409].includes(reply.status) && !sendOptions.isRenewal) this.served = now();
     if (mayBeTooOld(reply)) {
       const limit = Math.max(FIRST_RESPONSE_TIMEOUT, this.#responseTimeout);
       const openapi = await this.#get("openapi.json", limit).then(({ answer }) => answer, () => ({}));
-      rejectOldGateway(this.url.host, reply.answer, openapi);
+      rejectOldGateway(this.address.authority, reply.answer, openapi);
     }
     return reply;
   }
@@ -198,7 +203,7 @@ class Gateway {
     const sent = now();
     let stop = () => {};
     const check = () => {
-      const [timeout, quiet] = [this.#responseTimeout, Math.max(until, sent, this.#served)];
+      const [timeout, quiet] = [this.#responseTimeout, Math.max(until, sent, this.served)];
       const early = quiet + timeout / 3 - now();
       if (early > 0) {
         const timer = setTimeout(check, Math.min(early, PROBE_INTERVAL));
@@ -209,7 +214,7 @@ class Gateway {
       // because the event loop may have been blocked before it.
       void this.#probe("readyz", timeout, 0);
       stop = setLoopAwareTimeout((timeout * 2) / 3, () => {
-        if (this.#served > quiet) check();
+        if (this.served > quiet) check();
         else giveUp(`the gateway or its store did not respond for ${timeout} ms`);
       });
     };
@@ -225,7 +230,7 @@ class Gateway {
     const known = this.#probes.get(path);
     if (known) return known;
     const probe = this.#get(path, limit).then(({ status }) => status !== 503, (error) => !error.isLate).then((isHealthy) => {
-      if (isHealthy && path === "readyz") this.#served = now();
+      if (isHealthy && path === "readyz") this.served = now();
       // Only cache successes, because a frozen gateway may recover before the next request.
       if (isHealthy && cacheFor > 0) setTimeout(() => this.#probes.delete(path), cacheFor).unref();
       else this.#probes.delete(path);

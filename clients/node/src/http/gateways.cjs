@@ -1,10 +1,14 @@
 // Fails over between a client's gateways.
 "use strict";
 
+const { parseAddresses } = require("./addresses.cjs");
 const { OUTAGE_STATUSES, Unavailable, Unsupported, errorOf, problemOf } = require("../errors.cjs");
 const { Gateway, RESPONSE_TIMEOUT, NoResponse } = require("./gateway.cjs");
-const { now, sleep } = require("../time.cjs");
+const { builtin } = require("../host.cjs");
+const { Backoff, now, sleep } = require("../time.cjs");
 const { warn } = require("../warnings.cjs");
+
+const { randomBytes } = builtin("crypto");
 
 /** @typedef {import("../transport.js").LeaseholdError} LeaseholdError */
 
@@ -20,26 +24,22 @@ const FINAL_STATUSES = [409, 410, 422, 429, 501];
 const PROXY_OUTAGE_STATUSES = [302, 307, 404, 408, 421, 429];
 /** Errors that mean the request changed nothing, except perhaps a queue position. */
 const NO_EFFECT_PROBLEMS = ["closing", "overloaded"];
-/** An address that is inherited from the CLI may have its file options, which select no locks. */
-const CLI_OPTIONS = /^(\?((ca|cert|key|credentials_file)=[^?;&#]*(&|$))*)?$/;
+/** How often a request with an id and an unknown outcome is resent after its wait. */
+const MAX_RESENDS = 3;
 
 /** @param {string} kind @param {string} key @param {string} [verb] */
 const pathOf = (kind, key, verb) => `${kind}/${encodeURIComponent(key)}${verb ? `/${verb}` : ""}`;
 
 /**
- * Parses a gateway address. A password is rejected, because gateways use tokens. The error from
- * `URL` is hidden, because it would quote the password.
- * @param {string} address
+ * Returns a `request_id`, by which gateways recognize a repeated request. Only JSON shows the secret.
+ * A late response may contain the very grant that a retry has delivered to the caller, so it is only
+ * released once the id is `retired`, when neither a call nor a hold uses it.
  */
-function parseAddress(address) {
-  try {
-    const url = new URL(address);
-    if (["http:", "https:"].includes(url.protocol) && !url.href.includes("@")) return url;
-  } catch {
-    // Reported below.
-  }
-  throw new TypeError("invalid address. Pass one store URL, or gateway addresses " +
-    "such as http://127.0.0.1:7600 without a password.");
+function newRequestId() {
+  const secret = randomBytes(16).toString("hex");
+  let retire = () => {};
+  const retired = new Promise((resolve) => (retire = () => resolve(null)));
+  return { toJSON: () => secret, retired, retire };
 }
 
 /** Converts a batch renewal in which every hold failed to an error, despite its status of 200. */
@@ -55,6 +55,7 @@ class Gateways {
   #all;
   #best = 0; // the gateway that last served a request
   #isInOutage = false;
+  #isAuthenticated = false;
   /** @type {Set<string>} First path segments that are known to reach a gateway. */
   #routes = new Set();
   #responseTimeout;
@@ -64,22 +65,7 @@ class Gateways {
    * @param {number} [responseTimeout]
    */
   constructor(addresses, token, tls, responseTimeout) {
-    const urls = addresses.map(parseAddress);
-    if (urls.some(({ search, hash }) => !CLI_OPTIONS.test(search + hash))) {
-      throw new TypeError("a gateway address cannot have options or a fragment. Remove them, and " +
-        "set options such as `prefix` in the gateway's own store URL.");
-    }
-    if (urls.length === 0) throw new TypeError("at least one gateway address is required");
-    if (token !== null && !/^[ -~]*$/.test(token)) {
-      throw new TypeError("the token contains a line break or another invalid character");
-    }
-    const plain = urls.find(({ protocol }) => protocol === "http:");
-    if (plain && Object.values(tls).some(Boolean)) {
-      throw new TypeError(`\`tls\` is set, but ${plain.origin} would receive the token unencrypted. ` +
-        "Use https://, or remove `tls`.");
-    }
-    this.tls = tls;
-    this.#all = urls.map((url) => new Gateway(url, token, tls, responseTimeout));
+    this.#all = parseAddresses(addresses).map((address) => new Gateway(address, token, tls, responseTimeout));
     this.#responseTimeout = responseTimeout ?? RESPONSE_TIMEOUT;
   }
 
@@ -115,20 +101,22 @@ class Gateways {
    * @type {import("../transport.js").Send}
    */
   send = async (path, body, timeout, signal, sendOptions = {}) => {
-    const terms = body?.lock ?? body; // a pool's lock options are in `lock`
-    const [begun, wait, route] = [now(), terms?.wait_ms ?? 0, path.split("/")[0]];
-    const attempts = this.inTurn(sendOptions.skip).map((gateway) => ({ gateway, isFresh: false }));
+    const [begun, wait, route] = [now(), body?.wait_ms ?? 0, path.split("/")[0]];
+    const attempts = this.inTurn(sendOptions.skip).map((gateway) => ({ gateway, isFresh: false, isResend: false }));
     let [lastError, rejection] = /** @type {LeaseholdError[]} */ ([]);
-    let isDoubtful = false;
-    for (const [index, { gateway, isFresh }] of attempts.entries()) {
+    let [isDoubtful, resends, backoff] = [false, body?.request_id ? MAX_RESENDS : 0, new Backoff(2_000)];
+    const resend = (/** @type {InstanceType<typeof Gateway>} */ gateway) => {
+      // Until `until`, the caller retries by itself.
+      if (now() >= Number(sendOptions.until) && resends-- > 0) attempts.push({ gateway, isFresh: true, isResend: true });
+    };
+    for (const [index, { gateway, isFresh, isResend }] of attempts.entries()) {
+      if (isResend) await sleep(backoff.next(), signal);
       signal?.throwIfAborted();
-      if (index > 0) sendOptions.again?.();
-      const sent = now();
+      const [sent, id] = [now(), body?.request_id];
       const waited = Math.min(wait, sent - begun);
-      if (wait > 0) terms.wait_ms = Math.round(wait - waited); // minus the time already waited
-      // With a queue token (`place`), every gateway returns the same grant. A late grant must then
-      // not be released, because the caller may already be using it.
-      const late = body?.place ? undefined : sendOptions.late;
+      if (body && wait > 0) body.wait_ms = Math.max(1, Math.round(wait - waited)); // 0 would not queue
+      // With a queue token (`place`), the caller can release a late grant by itself.
+      const late = id && !body?.place ? (/** @type {any} */ it) => id.retired.then(() => sendOptions.late?.(it)) : undefined;
       const attemptOptions = { ...sendOptions, late, isFresh, hasOthers: this.#all.length > 1 };
       let reply;
       try {
@@ -142,9 +130,11 @@ class Gateways {
         if (!(error instanceof NoResponse)) throw error;
         isDoubtful ||= error.isSent;
         if (isDoubtful) this.#routes.add(route);
-        const message = `no response from ${gateway.url.host}: ${error.message}`;
+        const message = `no response from ${gateway.address.authority}: ${error.message}`;
         lastError = new Unavailable(message, null, { isDoubtful });
-        if (error.isStale) attempts.splice(index + 1, 0, { gateway, isFresh: true });
+        if (error.isStale) attempts.splice(index + 1, 0, { gateway, isFresh: true, isResend: false });
+        // After a timeout, only resend once, and only if the gateway is serving others.
+        else if (isDoubtful && (!error.isLate || (!isResend && gateway.served > sent))) resend(gateway);
         continue;
       }
       let { status, answer } = path === "renew" ? collapseFailedBatch(reply) : reply;
@@ -155,19 +145,29 @@ class Gateways {
         // Traefik, for example, returns 404 while the gateway's container restarts.
         [status, answer] = [502, { detail: `a proxy returned HTTP ${status}` }];
       }
+      if (status === 401 && gateway.access.isRotating && this.#isAuthenticated) {
+        const detail = "the gateway rejected the token in `credentials_file`. Replace it.";
+        [status, answer] = [503, { detail, reason: "login-rejected" }];
+      }
       answer.isDoubtful = isDoubtful;
       if ([200, 202, 409, 429].includes(status) && problemOf(answer) !== "too-many-waiting") {
-        this.#best = this.#all.indexOf(gateway);
+        [this.#best, this.#isAuthenticated] = [this.#all.indexOf(gateway), true];
       }
-      if (status === 200 || status === 202) {
-        this.#isInOutage = false;
-        return { sent, answer };
+      if ([200, 202, 409].includes(status)) this.#isInOutage = false;
+      if (status === 200 || status === 202) return { sent, answer };
+      // The caller never held a claim that has ended, so that is not `Lost`.
+      lastError = id && status === 410 ? new Unavailable("the lock or its queue position expired before the grant", 410, answer)
+        : errorOf(status, answer);
+      if (body && id && [409, 410].includes(status)) {
+        id.retire();
+        body.request_id = newRequestId();
       }
-      lastError = errorOf(status, answer);
-      if (FINAL_STATUSES.includes(status)) throw lastError;
+      const hasEnded = id && status === 410 && !body?.place; // a new id may get the lock at once
+      if (FINAL_STATUSES.includes(status) && !hasEnded) throw lastError;
+      if (hasEnded || (isDoubtful && OUTAGE_STATUSES.includes(status))) resend(gateway);
       // This gateway may lack a token, path or store login that the others have.
       const isDenied = problemOf(answer) === "store-failed" || answer.reason === "login-rejected";
-      if (!OUTAGE_STATUSES.includes(status) || isDenied) rejection = lastError;
+      if ((!OUTAGE_STATUSES.includes(status) && !hasEnded) || isDenied) rejection = lastError;
       // Keep the queue position at the next gateway.
       if (answer.place && body && "place" in body) body.place = answer.place;
       delete answer.place; // it is a secret, and callers log the error
@@ -187,4 +187,4 @@ class Gateways {
   }
 }
 
-module.exports = { REQUEST_TIMEOUT, Gateways, RELEASE_RETRY_PERIOD, FINAL_STATUSES, pathOf };
+module.exports = { REQUEST_TIMEOUT, Gateways, RELEASE_RETRY_PERIOD, FINAL_STATUSES, newRequestId, pathOf };

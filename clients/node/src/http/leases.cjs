@@ -37,6 +37,8 @@ function releaseRequest(kind, key, { token, place, fence }, outcome = {}) {
 
 /** @implements {Lease} */
 class GatewayLease {
+  /** Called when the request that finishes the hold is over. */
+  onEnd = () => {};
   #context;
   #kind;
   #state;
@@ -152,6 +154,7 @@ class GatewayLease {
       }
     } finally {
       this.#forget();
+      this.onEnd();
     }
   }
 
@@ -185,6 +188,7 @@ class GatewayLease {
     } finally {
       this.#stop();
       this.#forget();
+      this.onEnd();
     }
   }
 
@@ -213,11 +217,11 @@ class GatewayLease {
   }
 
   /** @param {number | null} code */
-  exitRequest(code) {
+  exitRequests(code) {
     if (this.#kind === "jobs" && this.#state.reachedMaxHold) this.#outcome ??= { ok: false };
     if (code !== null) this.#outcome ??= { ok: code === 0, code };
     this.#stop();
-    return now() < this.#state.deadline ? this.#releaseRequest() : null;
+    return now() < this.#state.deadline ? [this.#releaseRequest()] : [];
   }
 
   /** @param {number} timeout @param {import("../transport.js").SendOptions} [sendOptions] */
@@ -239,4 +243,4 @@ class GatewayLease {
   }
 }
 
-module.exports = { GatewayLease, CLOCK_DRIFT_FACTOR, releaseRequest };
+module.exports = { GatewayLease, releaseRequest };

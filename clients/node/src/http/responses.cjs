@@ -1,7 +1,7 @@
 // Reads and validates responses, which may come from a server that is not a gateway.
 "use strict";
 
-const { isCount } = require("../errors.cjs");
+const { isCount, problemOf } = require("../errors.cjs");
 
 /** @typedef {import("../transport.js").JsonObject} JsonObject */
 
@@ -16,6 +16,10 @@ function isGrant(it) {
 /** @param {JsonObject | undefined} it */
 const isRenewed = (it) => isCount(it?.left_ms) || isCount(it?.problem?.status);
 
+/** Whether a 409 says why a job does not run, or has the result of completed work. @param {JsonObject} it */
+const isSettled = (it) => (problemOf(it) === "done" ? it.result === null || typeof it.result === "string"
+  : [it.outcome, it.action, it.reason, it.message].every((text) => typeof text === "string"));
+
 /** Whether a response has the fields that this path's callers read. */
 function isValidResponse(/** @type {string} */ path, /** @type {JsonObject} */ answer) {
   const [kind, key, verb = kind] = path.split("?")[0].split("/");
@@ -24,7 +28,7 @@ function isValidResponse(/** @type {string} */ path, /** @type {JsonObject} */ a
     case "campaign":
       return "token" in answer ? isGrant(answer) : typeof answer.place === "string";
     case "acquire-any":
-      return Array.isArray(answer.places) && (!("token" in answer) || isGrant(answer));
+      return Array.isArray(answer.places) && ("token" in answer ? isGrant(answer) : answer.places.length > 0);
     case "rebalance":
       return [answer.release, answer.acquire, answer.warnings].every(Array.isArray) &&
         [answer.wanted, answer.again_ms].every(isCount);
@@ -36,9 +40,7 @@ function isValidResponse(/** @type {string} */ path, /** @type {JsonObject} */ a
     case "unfreeze":
       return typeof answer.was_frozen === "boolean";
     case "begin":
-      if (kind === "idempotency") return answer.turn === null ? "result" in answer : isGrant(answer.turn);
-      if (answer.outcome === "turn") return isGrant(answer.turn);
-      return [answer.outcome, answer.action, answer.reason, answer.message].every((text) => typeof text === "string");
+      return isGrant(answer.turn);
     case "release":
     case "resign":
     case "finish":
@@ -88,4 +90,4 @@ async function read(response, path) {
   return { status, answer, hasVersion: "leasehold-version" in response.headers };
 }
 
-module.exports = { read };
+module.exports = { isSettled, read };

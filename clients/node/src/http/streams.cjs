@@ -82,7 +82,7 @@ async function* follow(gateways, path, signal) {
       stop();
     }
     failures = works ? 0 : failures + 1;
-    if (failures === all.length) warn(`no events from ${gateway.url.host}: ${lastError}`);
+    if (failures === all.length) warn(`no events from ${gateway.address.authority}: ${lastError}`);
     await sleep(backoff.next(), signal);
   }
 }

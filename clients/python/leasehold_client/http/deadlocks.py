@@ -7,8 +7,6 @@ from ..errors import JsonObject
 from ..logs import warn
 from ..transport import LockRequest
 
-FIRST_POLL_TIMEOUT = 0.1  # seconds that the first request waits without listing the enclosing holds
-
 
 class DeadlockDetection:
     """Lists the enclosing holds in one call's requests, and handles deadlock reports. The first
@@ -22,11 +20,6 @@ class DeadlockDetection:
                 {"key": it, "fence": handle.fence} for it, handle in request.within
             ]
             self._fields["on_deadlock"] = "fail" if request.fail_on_deadlock else "tell"
-
-    @property
-    def is_due(self) -> bool:
-        """Whether there are enclosing holds that have not been sent yet."""
-        return bool(self._fields)
 
     def add_holds(self, body: JsonObject) -> None:
         body.update(self._fields)

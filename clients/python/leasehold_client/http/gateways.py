@@ -7,28 +7,28 @@ import json
 import math
 import sys
 import urllib.parse
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any
 
 from ..background import BackgroundTask, background
 from ..errors import OUTAGE_STATUSES, Error, JsonObject, Unavailable, Unsupported, error_of
 from ..logs import warn
 from ..process import this_process
-from ..steps import Abandoned, Steps, Wait
+from ..steps import Abandoned, Backoff, Steps, Wait
 from ..system import now
 from ..version import __version__
 from ..wire import NOT_A_GATEWAY, Connection, Host, NoAnswer, Unreachable, connect
-from .pools import ACQUIRE_ANY, places_of, pool_request
+from .access import GatewayAccess
 from .queues import Queues
-from .responses import has_fields, has_places, is_valid_response, parsed
+from .request_ids import RequestId
+from .responses import ACQUIRE_ANY, has_fields, has_places, is_grant, is_valid_response, parsed
 from .versions import UNKNOWN_REQUEST_STATUSES, reject_old_gateway, with_min_version
-
-if TYPE_CHECKING:
-    import ssl
 
 REQUEST_TIMEOUT = 15.0  # seconds allowed for a response, in addition to the wait
 CONNECT_TIMEOUT = 3.0  # seconds: the connect timeout, and the initial response timeout
 RESPONSE_TIMEOUT = 1.0  # seconds: the response timeout once a gateway has responded
 MAX_RESPONSE_TIMEOUTS = 5  # response timeouts allowed for one request while the store serves others
+PROBE_TIMEOUT = 2.0  # seconds that a health check may take before a gateway is considered frozen
+MAX_RESENDS = 3  # how often a request with an id and an unknown outcome is resent after its wait
 WITHDRAW_TIMEOUT = 2.0  # seconds that program exit waits for the response to a withdrawn request
 LATE_CLEANUP_TIMEOUT = 30.0  # seconds that background cleanup continues after a withdrawn request
 MAX_DRAINING = 128  # connections that may stay open for LATE_CLEANUP_TIMEOUT to catch a late grant
@@ -37,7 +37,6 @@ MAX_SHORT_REQUESTS = 32  # concurrent requests without a wait. Each needs a file
 FINAL_STATUSES = (409, 410, 422, 429, 501)  # store decisions and caller errors
 PROXY_OUTAGE_STATUSES = (302, 307, 404, 408, 421, 429)  # from a proxy, these can mean an outage
 NO_EFFECT_PROBLEMS = ("#closing", "#overloaded")  # these change at most a queue position
-ACQUIRE_SUFFIXES = ("/acquire", "/campaign", "/begin", f"/{ACQUIRE_ANY}")
 USER_AGENT = f"leasehold-client/{__version__} (python {sys.version_info[0]}.{sys.version_info[1]})"
 
 
@@ -48,17 +47,9 @@ def quoted(key: str) -> str:
 class Gateway:
     """One gateway address and its idle connections."""
 
-    def __init__(
-        self, address: str, token: str | None, tls: ssl.SSLContext | None, timeout: float | None
-    ) -> None:
-        url = urllib.parse.urlsplit(address)
-        self.name, self._base = url.netloc, urllib.parse.quote(url.path.rstrip("/"), "/%:@+,=;")
-        self._tls = tls if url.scheme == "https" else None
-        self._host = Host(url.hostname or "", url.port or (80 if self._tls is None else 443))
-        host = self.name if self.name.isascii() else self.name.encode("idna").decode()
-        self._headers = f"Host: {host}\r\nUser-Agent: {USER_AGENT}\r\n"
-        if token is not None:
-            self._headers += f"Authorization: Bearer {token}\r\n"
+    def __init__(self, access: GatewayAccess, timeout: float | None) -> None:
+        self.access, self.name = access, access.address.authority
+        self._host = Host(access.address.host, access.address.port)
         self._idle: list[Connection] = []
         #: Reserved for renewals, so that they need no new file descriptor or DNS lookup.
         self._reserved: list[Connection] = []
@@ -91,22 +82,29 @@ class Gateway:
                         return connection
                     connection.close()
         # A powered-off machine does not refuse connections, so time out early and fail over.
-        return (yield from connect(self._host, self._tls, min(until, now() + CONNECT_TIMEOUT)))
+        until = min(until, now() + CONNECT_TIMEOUT)
+        return (yield from connect(self._host, self.access.tls(), until))
 
     def begin(
         self, path: str, body: JsonObject | None, until: float, renews: bool = False
     ) -> Steps[Connection]:
         """Sends a request, and returns the connection to read the response from."""
-        head = f"{self._base}/{path} HTTP/1.1\r\n{self._headers}"
+        connection = yield from self._connection(until, renews)
+        head = f"{self.access.address.prefix}/{path} HTTP/1.1\r\nHost: {self.name}\r\n"
+        head += f"User-Agent: {USER_AGENT}\r\n"
+        if token := self.access.token(connection.sock):
+            head += f"Authorization: Bearer {token}\r\n"
         if body is None:
             request = f"GET {head}\r\n"
         else:
             given = {name: value for name, value in body.items() if value is not None}
-            given = pool_request(given) if path == f"v1/{ACQUIRE_ANY}" else given
+            if "request_id" in given:
+                given["request_id"] = given["request_id"].secret
+            if path == f"v1/{ACQUIRE_ANY}":  # a pool's `place` is a list of keys and tokens
+                given = {"keys": given.pop("keys"), "places": given.pop("place", []), "lock": given}
             text = json.dumps(with_min_version(given))
             head += f"Content-Type: application/json\r\nContent-Length: {len(text)}\r\n"
             request = f"POST {head}\r\n{text}"
-        connection = yield from self._connection(until, renews)
         connection.until = until
         yield from connection.send(request.encode())
         return connection
@@ -116,7 +114,7 @@ class Gateway:
         path: str,
         body: JsonObject | None,
         timeout: float,
-        probe: Probe | None = None,
+        probe: float | None = None,
         until: float = math.inf,
     ) -> Steps[tuple[int, JsonObject]]:
         """Sends a request and reads the response. The response timeout applies after `until`.
@@ -130,18 +128,16 @@ class Gateway:
             connection.until = min(last, max(until, now()) + self.response_timeout)
             status, content = yield from connection.read_response()
         except (Abandoned, NoAnswer) as error:
-            # The gateway may still grant this request, so read on and release any late grant. With
-            # a queue token (`place`), every gateway returns the same grant, so the caller can use
-            # or release it instead.
-            if path.endswith(ACQUIRE_SUFFIXES) and body and not body.get("place"):
-                connection.half_close()
-                releasing = background().add(
-                    self._release_late_grant(connection, path), shielded=True
-                )
-                if isinstance(error, Abandoned):
-                    yield Wait(now() + WITHDRAW_TIMEOUT, signal=releasing.done)
-            else:
+            # With a queue token (`place`), the caller can release a late grant by itself.
+            if not body or "request_id" not in body or body["place"]:
                 connection.close()
+                raise
+            connection.half_close()
+            draining = self._release_late_grant(connection, path, body["request_id"])
+            releasing = background().add(draining, shielded=True)
+            if isinstance(error, Abandoned):
+                body["request_id"].retire()
+                yield Wait(now() + WITHDRAW_TIMEOUT, signal=releasing.done)
             raise
         self._responded_at = connection.used = now()
         if status in (200, 202, 409) and path.startswith("v1/") and not renews:
@@ -163,10 +159,11 @@ class Gateway:
             return {}
 
     def _await_response(
-        self, connection: Connection, probe: Probe | None, until: float
+        self, connection: Connection, probe: float | None, until: float
     ) -> Steps[None]:
-        """Waits for the response, and probes to distinguish a long poll from a frozen gateway."""
-        every = math.inf if probe is None else probe.limit / 2
+        """Waits for the response. With a `probe` timeout, health checks distinguish a long poll
+        from a frozen gateway."""
+        every = math.inf if probe is None else probe / 2
         sent, suspected = now(), -math.inf
         probe_at = sent + every
         while True:
@@ -190,12 +187,12 @@ class Gateway:
                 if self._store_probe is None or self._store_probe.done.is_set:
                     self._store_probe = background().add(self._probe_store(timeout))
             elif probe is not None and now() >= probe_at:
-                is_needed = now() >= self._responded_at + every and now() + probe.limit < until
-                if is_needed and not (yield from self._is_healthy("healthz", probe.limit)):
+                is_needed = now() >= self._responded_at + every and now() + probe < until
+                if is_needed and not (yield from self._is_healthy("healthz", probe)):
                     if connection.has_response():
                         return
-                    raise NoAnswer("the gateway is still not responding")
-                every = min(every * 2, probe.limit * 2)
+                    raise NoAnswer("timed out: the gateway failed its health check")
+                every = min(every * 2, probe * 2)
                 probe_at = now() + every
 
     def _probe_store(self, limit: float) -> Steps[None]:
@@ -213,10 +210,9 @@ class Gateway:
             return False
 
     def _release_late_grant(
-        self, connection: Connection, path: str, limit: float = WITHDRAW_TIMEOUT
+        self, connection: Connection, path: str, owner: RequestId, limit: float = WITHDRAW_TIMEOUT
     ) -> Steps[None]:
-        """Reads an abandoned request's response and releases any grant, as only it has the token.
-        """
+        """Reads an abandoned request's response, and releases whatever it acquired."""
         connection.until = now() + limit
         self._draining += 1
         try:
@@ -224,13 +220,17 @@ class Gateway:
         except NoAnswer:
             is_silent = limit == WITHDRAW_TIMEOUT and now() >= connection.until
             if is_silent and self._draining <= MAX_DRAINING:
-                background().add(self._release_late_grant(connection, path, LATE_CLEANUP_TIMEOUT))
+                limit = LATE_CLEANUP_TIMEOUT
+                background().add(self._release_late_grant(connection, path, owner, limit))
             else:
                 connection.close()
             return
         finally:
             self._draining -= 1
         connection.close()
+        yield from owner.once_retired(self._release(path, response))
+
+    def _release(self, path: str, response: JsonObject) -> Steps[None]:
         for release_path, body in release_requests(path, response):
             with contextlib.suppress(NoAnswer, Unsupported):
                 yield from self.exchange(release_path, body, REQUEST_TIMEOUT)
@@ -241,9 +241,7 @@ def release_requests(path: str, response: JsonObject) -> list[tuple[str, JsonObj
     stem, _, verb = path.rpartition("/")
     grant = response.get("turn") or response
     if has_places(response):
-        claims = places_of(
-            None, [*response["places"], *([response] if "token" in response else [])]
-        )
+        claims = [*response["places"], *([response] if is_grant(response) else [])]
     elif not has_fields(grant, key=str) or not (token := grant.get("token") or grant.get("place")):
         return []
     elif verb == "campaign":
@@ -251,30 +249,18 @@ def release_requests(path: str, response: JsonObject) -> list[tuple[str, JsonObj
     elif stem.startswith("v1/jobs/"):
         return [(f"{stem}/end", {"token": token, "fence": grant.get("fence")})]
     else:
-        claims = [(grant["key"], token)]
-    return [(f"v1/locks/{quoted(key)}/release", {"token": token}) for key, token in claims]
-
-
-class Probe(NamedTuple):
-    """A health check. A gateway is considered frozen unless it responds within `limit` seconds."""
-
-    limit: float = 2.0
+        claims = [{"key": grant["key"], "token": token}]
+    return [(f"v1/locks/{quoted(it['key'])}/release", {"token": it["token"]}) for it in claims]
 
 
 class Gateways:
     """The gateways of one store."""
 
-    def __init__(
-        self,
-        addresses: tuple[str, ...],
-        token: str | None,
-        tls: ssl.SSLContext | None,
-        timeout: float | None,
-    ) -> None:
-        self.all = [Gateway(address, token, tls, timeout) for address in addresses]
+    def __init__(self, access: list[GatewayAccess], timeout: float | None) -> None:
+        self.all = [Gateway(it, timeout) for it in access]
         self.best = 0  # the gateway that last served a request
         self.response_timeout = timeout or RESPONSE_TIMEOUT
-        self._in_outage = False
+        self._in_outage = self._is_authenticated = False
         #: First path segments, such as `locks`, that are known to reach a gateway. A proxy's 404 on
         #: one of them means an outage, not a wrong address.
         self._routes: set[str] = set()
@@ -293,7 +279,7 @@ class Gateways:
         path: str,
         body: JsonObject | None,
         timeout: float,
-        probe: Probe | None = None,
+        probe: float | None = None,
         until: float = math.inf,
     ) -> Steps[tuple[float, JsonObject]]:
         """Tries each gateway in turn, and returns the send time and the response. The response is
@@ -321,7 +307,7 @@ class Gateways:
         try:
             return (yield from gateway.exchange(*request))
         except NoAnswer as error:
-            if gateway.served < sent and ("timed out" in str(error) or "still" in str(error)):
+            if gateway.served < sent and "timed out" in str(error):
                 self._timeouts[queue, index] = (now(), str(error))
             raise
 
@@ -330,20 +316,29 @@ class Gateways:
         path: str,
         body: JsonObject | None,
         timeout: float,
-        probe: Probe | None,
+        probe: float | None,
         until: float,
         queued: tuple[str, float] | None,
     ) -> Steps[tuple[float, JsonObject]]:
-        first, doubtful, begun, route = self.best, False, now(), path.partition("/")[0]
+        count, doubtful, begun, route = len(self.all), False, now(), path.partition("/")[0]
+        order, backoff = [(self.best + turn) % count for turn in range(count)], Backoff(2.0)
         wait = body.get("wait_ms", 0) / 1000 if body else 0.0
+        claim = body if body and "request_id" in body else None
         rejection: Error | None = None
-        for turn in range(len(self.all)):
-            index = (first + turn) % len(self.all)
+
+        def resend(index: int) -> None:
+            """Until `until`, the caller retries by itself."""
+            if claim and now() >= until and len(order) < count + MAX_RESENDS:
+                order.append(index)
+
+        for turn, index in enumerate(order):
+            if turn >= count:
+                yield backoff.sleep()
             gateway, sent = self.all[index], now()
             waited = min(wait, sent - begun)
             if body and wait:
-                body["wait_ms"] = round((wait - waited) * 1000)  # minus the time already waited
-            own = probe or (Probe() if len(self.all) > 1 else None)
+                body["wait_ms"] = max(1, round((wait - waited) * 1000))  # 0 would not queue
+            own = probe or (PROBE_TIMEOUT if count > 1 else None)
             try:
                 request = (f"v1/{path}", body, timeout - waited, own, until)
                 status, response = yield from self._exchange(index, queued, *request)
@@ -356,6 +351,9 @@ class Gateways:
                 doubtful = doubtful or not isinstance(error, Unreachable)
                 if doubtful:
                     self._routes.add(route)
+                    # After a timeout, only resend once, and only if the gateway is serving others.
+                    if "timed out" not in str(error) or (turn < count and gateway.served > sent):
+                        resend(index)
                 message = f"no response from {gateway.name}: {error}"
                 failure: Error = Unavailable(message, answer={"doubtful": doubtful})
                 continue
@@ -371,15 +369,27 @@ class Gateways:
             ):
                 # Traefik, for example, returns 404 while the gateway's container restarts.
                 status, response = 502, {"detail": f"a proxy returned HTTP {status}"}
+            if status == 401 and gateway.access.is_rotating and self._is_authenticated:
+                detail = "the gateway rejected the token in `credentials_file`. Replace it."
+                status, response = 503, {"detail": detail, "reason": "login-rejected"}
             response["doubtful"] = doubtful
             if status in (200, 202, 409):
-                self.best = index
-            if status in (200, 202):
+                self.best, self._is_authenticated = index, True
                 self._in_outage &= path == "renew"  # a batch's status says nothing about its holds
+            if status in (200, 202):
                 return sent, response
             failure = error_of(response, status or 500)
+            if claim and status in (409, 410):
+                claim["request_id"].retire()
+                claim["request_id"] = RequestId()
+            if claim and status == 410 and not claim["place"]:  # the old id's claim has ended
+                failure = Unavailable("the lock expired before its grant arrived", 410, response)
+                resend(index)
+                continue
             if status in FINAL_STATUSES:
                 raise failure
+            if doubtful and status in OUTAGE_STATUSES:
+                resend(index)
             is_denied = failure._is("store-failed") or response.get("reason") == "login-rejected"
             if status not in OUTAGE_STATUSES or is_denied:
                 rejection = failure  # this gateway may lack a token, path or login that others have

@@ -15,7 +15,7 @@ from ..logs import warn
 from ..steps import CLOCK_CHECK_INTERVAL, Backoff, Pending, Signal, Steps, Wait
 from ..system import now
 from ..transport import Terms
-from .gateways import FINAL_STATUSES, REQUEST_TIMEOUT, Gateways, Probe, quoted
+from .gateways import FINAL_STATUSES, PROBE_TIMEOUT, REQUEST_TIMEOUT, Gateways, quoted
 from .responses import has_fields
 
 MAX_RENEWAL_INTERVAL = 50.0  # seconds between renewals at most, to keep the connection open
@@ -49,6 +49,8 @@ class Lease:
             release_path,
         )
         self._on_loss: Callable[[], object] = int
+        #: Called when the request that finishes the hold is over.
+        self.on_end: Callable[[], object] = int
         #: For an idempotency key, the fields that `finish` must send again.
         self.repeated: JsonObject = {}
         #: The first request that finishes this hold, and the outcome (`ok`) that it reports. Later
@@ -110,6 +112,7 @@ class Lease:
     def _end_once(self, ok: bool | None, steps: Steps[Any]) -> Steps[Any]:
         first, task = self._ends.setdefault("first", (ok, BackgroundTask(steps, shielded=True)))
         if task is not None and first is ok:
+            task.done.listeners.add(self.on_end)
             return (yield task)
         with contextlib.suppress(Error):
             yield task or Pending()
@@ -347,7 +350,7 @@ class Renewals:
         gateways = self.gateways
         results: list[object] = []
         body = {"holds": [{"key": lease.key, "token": lease.token} for lease in leases]}
-        probe = Probe(min(2.0, ttl / 9)) if len(gateways.all) > 1 else None
+        probe = min(PROBE_TIMEOUT, ttl / 9) if len(gateways.all) > 1 else None
         failure: Error | None = None
         try:
             sent, response = yield from gateways.ask(

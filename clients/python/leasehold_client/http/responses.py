@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 
 from ..errors import JsonObject
-from .pools import ACQUIRE_ANY
+
+ACQUIRE_ANY = "acquire-any"
 
 
 def parsed(body: bytes) -> JsonObject:
@@ -40,12 +41,11 @@ def has_places(response: JsonObject) -> bool:
     return bool(places) and all(has_fields(it, key=str, token=str) for it in places)
 
 
-def is_delivery(response: JsonObject) -> bool:
-    """Validates the response to an idempotency `begin`. A null `turn` means that the work is
-    already done, so a missing field must not be read as null."""
-    if response.get("turn", ...) is not None:
-        return is_grant(response.get("turn"))
-    return response.get("result", ...) is None or has_fields(response, result=str)
+def is_settled(problem: JsonObject) -> bool:
+    """Whether a 409 says why a job does not run, or has the result of completed work."""
+    if str(problem.get("type")).endswith("#done"):
+        return problem.get("result", ...) is None or has_fields(problem, result=str)
+    return has_fields(problem, outcome=str, action=str, reason=str, message=str)
 
 
 def is_plan(response: JsonObject) -> bool:
@@ -63,8 +63,6 @@ def is_valid_response(path: str, response: JsonObject) -> bool:
     if verb == ACQUIRE_ANY:
         is_last = response.get("places") == [] or has_places(response)
         return is_grant(response) and is_last if "token" in response else has_places(response)
-    if (kind, verb) == ("idempotency", "begin"):
-        return is_delivery(response)
     if verb == "rebalance":
         return is_plan(response)
     if verb == "retry":
@@ -74,9 +72,7 @@ def is_valid_response(path: str, response: JsonObject) -> bool:
     if verb == "unfreeze":
         return has_fields(response, was_frozen=bool)
     if verb == "begin":
-        if response.get("outcome") == "turn":
-            return is_grant(response.get("turn"))
-        return has_fields(response, outcome=str, action=str, reason=str, message=str)
+        return is_grant(response.get("turn"))
     if verb == "elections":
         return "leader" in response
     if verb in ("release", "resign"):

@@ -6,14 +6,11 @@ keeps the caller's position in the next poll.
 
 from __future__ import annotations
 
-import contextlib
 import math
 import os
-import re
 import socket
 import time
-import urllib.parse
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ..background import CLEANUP_TIMEOUT, BackgroundTask, background
 from ..errors import (
@@ -41,19 +38,18 @@ from ..transport import (
     release_all,
 )
 from ..wishes import Fields, deadline_of, in_millis
-from .deadlocks import FIRST_POLL_TIMEOUT, DeadlockDetection
+from .access import GatewayAccess
+from .deadlocks import DeadlockDetection
 from .feeds import GatewayFeed
 from .gateways import FINAL_STATUSES, LATE_CLEANUP_TIMEOUT, REQUEST_TIMEOUT, Gateways, quoted
-from .lost_responses import LostResponseTracker
 from .permits import RateLimiter
-from .pools import ACQUIRE_ANY, places_of
 from .queues import Queues
 from .renewals import Lease, Renewals
-
-if TYPE_CHECKING:
-    import ssl
+from .request_ids import RequestId
+from .responses import ACQUIRE_ANY, is_settled
 
 POLL = 50.0  # seconds: the longest long poll
+FIRST_POLL = 0.1  # until a call has its queue token
 ID_POLL = 2.0  # for idempotency keys, where a gateway only reports an outage after the poll
 MAX_LONG_POLLS = 128  # concurrent long polls. Additional callers retry without waiting
 MAX_RELEASE_ROUNDS = 3  # how often a multi-key caller releases all its keys to wait for a busy one
@@ -61,11 +57,11 @@ MAX_NESTED_WAITERS = 64  # nested waiters per key that contact a gateway instead
 LOCK_PATHS = ("locks/{}/acquire", "locks/{}/release")
 ELECTION_PATHS = ("elections/{}/campaign", "elections/{}/resign")
 POOL_PATHS = (ACQUIRE_ANY, LOCK_PATHS[1])
+JOB_PATHS = ("jobs/{}/begin", "jobs/{}/end")
+ID_PATHS = ("idempotency/{}/begin", LOCK_PATHS[1])
 #: Waiters with only these fields may queue inside this process. Others must reach the store
 #: immediately, because with `newest` or `sequence` they have to supersede older waiters.
 QUEUEABLE_FIELDS = {"note", "shared", "slots", "stored_slots", "units"}
-#: An address that is inherited from the CLI may have its file options, which select no locks.
-PLAIN_ADDRESS = re.compile(r"[^?#]*(\?((ca|cert|key|credentials_file)=[^?;&#]*(&|$))*)?")
 
 
 def local_zones() -> list[str]:
@@ -73,46 +69,6 @@ def local_zones() -> list[str]:
     decides whether a cron expression needs a zone."""
     offsets = [time.strftime("%z", time.localtime(time.time() + days * 86400)) for days in (0, 182)]
     return [zone for zone in (os.environ.get("CRON_TZ"), *offsets) if zone and zone != "+0000"]
-
-
-def checked_tls(
-    addresses: tuple[str, ...], token: str | None, tls: ssl.SSLContext | None
-) -> ssl.SSLContext | None:
-    """Validates the gateway settings, and returns the TLS context to use."""
-    for address in addresses:
-        if re.fullmatch(r"([\w.-]+|\[[\da-f:]+\]):\d{1,5}(/\d*)?", address):
-            raise ValueError(
-                f'the address has no scheme. Use Client("redis://{address}") or another store\'s '
-                f'URL, or Client("http://{address}") for a gateway.'
-            )
-    if not all(map(is_http_address, addresses)):
-        message = "invalid gateway address. Use the form http://127.0.0.1:7600, without a password"
-        store = "A store URL, such as redis://localhost, cannot be combined with other addresses."
-        raise ValueError(f"{message}. {store}")
-    if not all(PLAIN_ADDRESS.fullmatch(address) for address in addresses):
-        raise ValueError(
-            "a gateway address cannot have options or a fragment. Remove them, and set options "
-            "such as `prefix` in the gateway's own store URL."
-        )
-    if token is not None and not (token.isascii() and token.isprintable()):
-        raise ValueError("the token must be printable ASCII. Check for a trailing newline.")
-    secure = [urllib.parse.urlsplit(address).scheme == "https" for address in addresses]
-    if tls is not None and not all(secure):
-        raise ValueError("`tls` has no effect on an http:// address. Use https://.")
-    if tls is None and any(secure):
-        import ssl  # some Python builds lack it
-
-        return ssl.create_default_context()  # once, because it takes 50 ms
-    return tls
-
-
-def is_http_address(address: str) -> bool:
-    with contextlib.suppress(ValueError):  # the port is not a number
-        url = urllib.parse.urlsplit(address)
-        # `@` indicates a password, but gateways use tokens.
-        has_host = bool(url.hostname) and url.port != 0 and "@" not in address
-        return url.scheme in ("http", "https") and has_host
-    return False
 
 
 def millis(seconds: float | None) -> int | None:
@@ -132,9 +88,13 @@ def process_name() -> str:
     return f"{own} in {outer}" if 0 < len(outer) < 200 else own
 
 
-def is_final(error: Error) -> bool:
-    """Whether this rejection should not be retried."""
-    return error._is("disagrees") or error._is("deadlock") or error._is("superseded")
+def is_retryable(error: Error) -> bool:
+    """Whether a wait continues after this error."""
+    if error.status != 409:
+        return error.status in (None, 410, 429, *OUTAGE_STATUSES)
+    if "action" in error.answer:  # a job that is running, or frozen by a `holder`
+        return error.answer.get("outcome") == "running" or bool(error.answer.get("holder"))
+    return error._is("held") or error._is("in-progress")
 
 
 def release_grant(grant: Any) -> Steps[bool]:
@@ -149,16 +109,10 @@ class GatewayTransport:
     has_ended = False
     close_count = 0
 
-    def __init__(
-        self,
-        addresses: tuple[str, ...],
-        token: str | None,
-        tls: ssl.SSLContext | None,
-        response_timeout: float | None,
-    ) -> None:
-        self.gateways = Gateways(addresses, token, tls, response_timeout)
+    def __init__(self, access: list[GatewayAccess], response_timeout: float | None) -> None:
+        self.gateways = Gateways(access, response_timeout)
         self._renewals, self._limiter = Renewals(self.gateways), RateLimiter(self.gateways)
-        self.name = " ".join(sorted(addresses))
+        self.name = " ".join(sorted(it.address.authority + it.address.prefix for it in access))
         self._queues, self._nested_queues = Queues(), Queues(MAX_NESTED_WAITERS)
         self._waiting: set[int] = set()  # long polls in progress
         self._claims: set[BackgroundTask] = set()  # acquisitions in progress
@@ -204,21 +158,21 @@ class GatewayTransport:
     def begin(
         self, key: str, fields: Fields, terms: Terms, wait: float | None
     ) -> Steps[HoldHandle | JsonObject]:
-        return self._claiming(self._begin(key, fields, terms, wait))
+        if "cron" in fields and "zone" not in fields:
+            fields = {**fields, "local_zones": local_zones() or None}
+        return self._claiming(self._begin(JOB_PATHS, key, fields, terms, wait))
 
     def acquire_any(
         self, keys: list[str], fields: Fields, terms: Terms, wait: float | None
     ) -> Steps[HoldHandle]:
-        until = deadline_of(wait, now())
-        claim = self._claim(
-            POOL_PATHS, keys, LockRequest({**fields, "keys": keys}), terms, wait, until
-        )
+        until, request = deadline_of(wait, now()), LockRequest({**fields, "keys": keys})
+        claim = self._claim(POOL_PATHS, keys, request, terms, wait, until)
         return self._claiming(self._queues.run_queued(tuple(keys), until, claim))
 
     def idempotent(
         self, key: str, fields: Fields, terms: Terms, wait: float | None
     ) -> Steps[HoldHandle | JsonObject]:
-        return self._claiming(self._idempotent(key, fields, terms, wait))
+        return self._claiming(self._begin(ID_PATHS, key, fields, terms, wait))
 
     def adopt(self, key: str, token: str) -> Steps[HoldHandle]:
         return self._claiming(self._adopt(key, token))
@@ -279,11 +233,8 @@ class GatewayTransport:
         # let through at once if they hold other locks.
         queues = self._nested_queues if request.within else self._queues
         claim = self._claim(paths, key, request, terms, wait, until)
-        return (
-            queues.run_queued(key, until, claim)
-            if request.fields.keys() <= QUEUEABLE_FIELDS
-            else claim
-        )
+        is_queueable = request.fields.keys() <= QUEUEABLE_FIELDS
+        return queues.run_queued(key, until, claim) if is_queueable else claim
 
     def _claim(
         self,
@@ -295,62 +246,67 @@ class GatewayTransport:
         until: float,
     ) -> Steps[HoldHandle]:
         """Polls until the lock is granted or the wait fails."""
-        body: JsonObject = {
-            **in_millis(request.fields, millis),
-            **terms_for_gateway(terms),
-            "place": None,
-        }
+        fields, started_at = in_millis(request.fields, millis), now()
+        body = {**fields, **terms_for_gateway(terms), "request_id": RequestId(), "place": None}
+        has_queue = paths not in (JOB_PATHS, ID_PATHS)
         path = paths[0].format(quoted(key)) if isinstance(key, str) else paths[0]
-        backoff, deadlocks = Backoff(2.0), DeadlockDetection(str(key), request)
-        tracker, is_newest = (
-            LostResponseTracker(key, body, terms, self._renewals),
-            bool(body.get("newest")),
-        )
+        deadlocks = DeadlockDetection(str(key), request)
+        poll, backoff = (ID_POLL, Backoff(0.5)) if paths is ID_PATHS else (POLL, Backoff(2.0))
+        # Poll briefly until there is a queue token, or a 409 shows that there will be none. A
+        # resent request needs the token on ZooKeeper, and to leave the queue if it is cancelled.
+        longest = FIRST_POLL if has_queue else poll
         try:
             while True:
-                # Get a queue token quickly, or the gateway would treat a retry as the newest
-                # request.
-                longest = 0.001 if is_newest and not body["place"] else POLL
+                # The time spent waiting for another run does not count as lateness.
+                if (lateness := fields.get("no_later_than_ms")) is not None:
+                    body["no_later_than_ms"] = lateness + millis(now() - started_at)
                 try:
-                    polling = self._poll(path, body, until, deadlocks, longest)
-                    sent, response = yield from tracker.watch(polling)
+                    sent, response = yield from (
+                        self.gateways.ask(path, body, POLL + REQUEST_TIMEOUT, None, until)
+                        if paths is JOB_PATHS  # the gateway waits for a job that is due soon
+                        else self._poll(path, body, until, poll if body["place"] else longest)
+                    )
                 except Error as error:
-                    if error.status == 410 or (now() < until and tracker.is_self_superseded(error)):
-                        may_remain = paths is POOL_PATHS or body.get("stored_slots") or is_newest
-                        self._leave_later(key, body["place"] if may_remain else [])
-                        body["place"], backoff = None, Backoff(2.0) if body["place"] else backoff
-                    elif error.status not in (None, 409, 429, *OUTAGE_STATUSES) or is_final(error):
+                    if not is_retryable(error):
                         raise
+                    if error.status in (409, 410) and body["place"]:
+                        self._leave_later(key, body["place"])
+                        body["place"], backoff = None, Backoff(2.0)
+                    elif error.status == 409 and body.get("wait_ms"):
+                        longest = poll
                     if now() >= until:
-                        if error.status in (409, 410):
-                            raise tracker.unavailable_if_lost(
-                                not_acquired(key, wait, error.answer)
-                            ) from None
+                        if has_queue and isinstance(error, (NotAcquired, Lost)):
+                            raise not_acquired(key, wait, error.answer) from None
                         raise
                     self.gateways.note_outage(error)
+                    deadlocks.add_holds(body)
                     yield backoff.sleep(until)
                     continue
-                if "token" in response:
-                    lease = Lease(self._renewals, response, sent, terms, paths[1])
-                    if is_newest and body["place"] and now() < until and not lease.is_usable():
-                        continue  # a new claim would supersede the callers that have arrived since
-                    body["place"] = None
-                    self._leave_later(key, response.pop("places", []))
-                    if (yield from self._keep(lease, until, backoff)):
-                        return lease
+                if has_queue and "token" not in response:
+                    body["place"] = response.pop("places" if paths is POOL_PATHS else "place")
+                    deadlocks.add_holds(body)
+                    deadlocks.handle_response(response, body)
+                    if not body["wait_ms"] and now() >= until:
+                        raise not_acquired(key, wait, response)
                     continue
-                body["place"] = response.pop("places" if paths is POOL_PATHS else "place")
-                deadlocks.handle_response(response, body)
-                if not body["wait_ms"] and now() >= until:
-                    raise tracker.unavailable_if_lost(not_acquired(key, wait, response))
+                grant = response if has_queue else response["turn"]
+                lease = Lease(self._renewals, grant, sent, terms, paths[1])
+                if body.get("newest") and body["place"] and now() < until and not lease.is_usable():
+                    continue  # a new claim would supersede the callers that have arrived since
+                lease.on_end, lease.repeated = body["request_id"].retire, fields
+                body.update(request_id=RequestId(), place=None)
+                self._leave_later(key, response["places"] if paths is POOL_PATHS else [])
+                if (yield from self._keep(lease, until, backoff)):
+                    return lease
         except (Abandoned, Exception) as error:
+            body["request_id"].retire()
             if body["place"]:
                 yield from self.gateways.clean_up(self._leave_all(key, body["place"]), error)
             raise
 
-    def _leave_later(self, key: str | list[str], place: object) -> list[BackgroundTask]:
-        places = places_of(key, place) if place else []
-        return [background().add(self._leave(*it), shielded=True) for it in places]
+    def _leave_later(self, key: str | list[str], place: Any) -> list[BackgroundTask]:
+        places = place if isinstance(place, list) else [{"key": key, "token": place}]
+        return [background().add(self._leave(it["key"], it["token"]), True) for it in places]
 
     def _leave_all(self, key: str | list[str], place: object) -> Steps[None]:
         for task in self._leave_later(key, place):
@@ -374,17 +330,13 @@ class GatewayTransport:
             yield backoff.sleep()
 
     def _poll(
-        self,
-        path: str,
-        body: JsonObject,
-        until: float,
-        deadlocks: DeadlockDetection,
-        longest: float = POLL,
+        self, path: str, body: JsonObject, until: float, longest: float
     ) -> Steps[tuple[float, JsonObject]]:
-        left = min(FIRST_POLL_TIMEOUT if deadlocks.is_due else longest, max(0.0, until - now()))
+        left = min(longest, max(0.0, until - now()))
         if len(self._waiting) >= MAX_LONG_POLLS and not body["place"]:
             left = 0.0
         body["wait_ms"] = round(left * 1000)
+        body["keep_place"] = (body["wait_ms"] > 0 and not path.endswith("/begin")) or None
         timeout = left + self.gateways.response_allowance(until - now() - left)
         if left:
             self._waiting.add(id(body))
@@ -392,7 +344,6 @@ class GatewayTransport:
             return (yield from self.gateways.ask(path, body, timeout, None, until))
         finally:
             self._waiting.discard(id(body))
-            deadlocks.add_holds(body)
 
     def _keep(self, lease: Lease, until: float, backoff: Backoff) -> Steps[bool]:
         """Starts renewing a hold. If the grant arrived too late, releases it and returns False."""
@@ -416,81 +367,16 @@ class GatewayTransport:
         return False
 
     def _begin(
-        self, key: str, fields: Fields, terms: Terms, wait: float | None
+        self, paths: tuple[str, str], key: str, fields: Fields, terms: Terms, wait: float | None
     ) -> Steps[HoldHandle | JsonObject]:
-        body = {**in_millis(fields, millis), **terms_for_gateway(terms)}
-        if "cron" in fields and "zone" not in fields:
-            body["local_zones"] = local_zones() or None
-        started_at, backoff, tracker = (
-            now(),
-            Backoff(2.0),
-            LostResponseTracker(key, body, terms, self._renewals),
-        )
-        until = end = deadline_of(wait, started_at)
-        while True:
-            # The time spent waiting for another run does not count as lateness.
-            if "no_later_than_ms" in fields:
-                body["no_later_than_ms"] = millis(fields["no_later_than_ms"] + now() - started_at)
-            try:
-                path = f"jobs/{quoted(key)}/begin"
-                # The gateway waits for a job that is due soon.
-                sending = self.gateways.ask(path, body, POLL + REQUEST_TIMEOUT, None, until)
-                sent, response = yield from tracker.watch(sending)
-            except Error as error:
-                # After 410, the hold was lost before the run began.
-                if error.status not in (None, 410, 429, *OUTAGE_STATUSES) or now() >= until:
-                    raise
-                self.gateways.note_outage(error)
-                yield backoff.sleep(until)
-                continue
-            if response["outcome"] == "turn":
-                lease = Lease(self._renewals, response["turn"], sent, terms, "jobs/{}/end")
-                if (yield from self._keep(lease, until, backoff)):
-                    return lease
-                continue
-            if tracker.allow_extra_retry(response):
-                continue
-            # Others skip a job that a lost request holds, so wait for that lease to expire.
-            until = tracker.extend_deadline(response, end)
-            is_held = response["outcome"] == "running" or response.get("holder")  # or frozen
-            if not is_held or now() >= until:
-                return response
-            yield backoff.sleep(until)
-
-    def _idempotent(
-        self, key: str, fields: Fields, terms: Terms, wait: float | None
-    ) -> Steps[HoldHandle | JsonObject]:
-        repeated, path = in_millis(fields, millis), f"idempotency/{quoted(key)}/begin"
-        body: JsonObject = {**repeated, **terms_for_gateway(terms), "place": None}
-        end, backoff, deadlocks = (
-            deadline_of(wait, now()),
-            Backoff(0.5),
-            DeadlockDetection(key, LockRequest()),
-        )
-        tracker = LostResponseTracker(key, body, terms, self._renewals)
-        while True:
-            try:
-                sent, response = yield from tracker.watch(
-                    self._poll(path, body, end, deadlocks, ID_POLL)
-                )
-            except Error as error:
-                is_busy = error._is("in-progress")
-                until = (
-                    tracker.extend_deadline(error.answer, end)
-                    if is_busy and not tracker.is_lost
-                    else end
-                )
-                if not (is_busy or error.status in (None, 429, *OUTAGE_STATUSES)) or now() >= until:
-                    raise tracker.unavailable_if_lost(error) if is_busy else error from None
-                self.gateways.note_outage(error)
-                yield backoff.sleep(until)
-                continue
-            if response["turn"] is None:
-                return response
-            lease = Lease(self._renewals, response["turn"], sent, terms, LOCK_PATHS[1])
-            lease.repeated = repeated
-            if (yield from self._keep(lease, end, backoff)):
-                return lease
+        """Starts a job run or an idempotency key's work, or returns why there is nothing to do."""
+        until = deadline_of(wait, now())
+        try:
+            return (yield from self._claim(paths, key, LockRequest(fields), terms, wait, until))
+        except Error as error:
+            if error.status == 409 and is_settled(error.answer):
+                return error.answer
+            raise
 
     def _adopt(self, key: str, token: str) -> Steps[HoldHandle]:
         fence, _, secret = token.partition(":")
@@ -514,11 +400,8 @@ class GatewayTransport:
         )
         return decision
 
-    def _request(self, path: str, body: JsonObject | None) -> Steps[tuple[float, JsonObject]]:
-        return (yield from self.gateways.ask(path, body, REQUEST_TIMEOUT))
-
     def _read(self, path: str, field: str | None, body: JsonObject | None = None) -> Steps[Any]:
-        response = (yield BackgroundTask(self._request(path, body)))[1]
+        response = (yield BackgroundTask(self.gateways.ask(path, body, REQUEST_TIMEOUT)))[1]
         del response["doubtful"]
         return response if field is None else response[field]
 
@@ -546,7 +429,7 @@ class GatewayTransport:
         return (yield BackgroundTask(self._break(key, {"fence": fence, "reason": reason})))
 
     def _break(self, key: str, body: JsonObject) -> Steps[Any]:
-        holders = (yield from self._request(f"locks/{quoted(key)}/break", body))[1]["holders"]
+        holders = yield from self._read(f"locks/{quoted(key)}/break", "holders", body)
         fences = [it.get("fence") for it in holders if isinstance(it, dict)]
         for lease in list(self._renewals.leases):
             if lease.key == key and lease.fence in fences:
