@@ -75,7 +75,7 @@ pub(crate) fn importance_of(kind: &str) -> Importance {
         // A sequence number is recorded before its holder starts.
         "newest" => Importance::Start,
         "limiter" | "history" | "experience" | "experiences" | "incidents" | "actions"
-        | "watched" | "budget" => Importance::Expendable,
+        | "watched" | "budget" | "journal" => Importance::Expendable,
         _ => Importance::Normal,
     }
 }

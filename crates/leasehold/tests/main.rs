@@ -14,6 +14,8 @@ mod garbage;
 mod idempotency;
 #[cfg(feature = "simulation")]
 mod job_history;
+#[cfg(feature = "simulation")]
+mod journal;
 mod limiter;
 mod losses;
 #[cfg(feature = "simulation")]

@@ -1,5 +1,6 @@
 //! The history of the holds and runs of callers.
 
+use leasehold_testbed::Redis;
 use serde_json::json;
 
 use crate::history::each;
@@ -49,4 +50,34 @@ fn a_gateway_counts_every_hold_and_writes_at_its_end() {
     let job = &silent.get("/v1/jobs").body["jobs"][0];
     assert_eq!((&job["health"], each(&job["runs"], "code")), (&json!("failed"), json!([3])));
     assert_eq!(silent.get("/v1/locks/j/history").body["kind"], "job");
+}
+
+#[test]
+fn a_brief_hold_is_listed_without_a_record_of_its_own() {
+    let redis = Redis::start();
+    let lab = Lab::at(format!("{}?timeout=20s", redis.url()));
+    let (gateway, reader) = (lab.gateway(&[]), lab.gateway(&[]));
+    let hold = |key: &str| {
+        let grant = gateway.take(key, 600_000);
+        gateway.release(key, &grant["token"]);
+        grant["fence"].clone()
+    };
+    let fences =
+        |key: &str| each(&reader.get(&format!("/v1/locks/{key}/history")).body["holds"], "fence");
+    let first: Vec<_> = (0..200).map(|order| hold(&format!("order-{order}"))).collect();
+    for order in [0, 100, 199] {
+        let key = format!("order-{order}");
+        eventually(&key, || (fences(&key) == json!([first[order]])).then_some(()));
+    }
+    // On a stalled machine, a few holds last too long for the journal.
+    let records = redis.cli(&["KEYS", "*:record:leasehold:history:*"]).lines().count();
+    assert!(records < 50, "{records} keys have their own history");
+
+    let both = json!([first[7], hold("order-7")]);
+    eventually("both holds", || (fences("order-7") == both).then_some(()));
+    for key in ["order-7", "order-100"] {
+        assert_eq!(lab.run(&["forget", key]).code, Some(0));
+        assert_eq!(fences(key), json!([]));
+    }
+    assert_eq!(fences("order-199"), json!([first[199]]));
 }

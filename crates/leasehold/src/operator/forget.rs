@@ -13,6 +13,7 @@ use crate::key_list::{KeyList, default_if_unusable};
 use crate::lock::{Attempt, Lock, newest};
 use crate::recorder::action_log::{self, ActionKind};
 use crate::recorder::incident_log::{self, LogChange};
+use crate::recorder::journal::Journal;
 use crate::recorder::{budget, statistics, stored};
 use crate::records;
 use crate::session::Handle;
@@ -89,6 +90,10 @@ impl Client {
             default_if_unusable(budget::refund(handle, &past).await)?;
             // If the release fails, the hold simply expires.
             guard.release().await.ok();
+            forgotten = Forgotten::Done;
+        }
+        let handle_of = |name: &Key| &**self.handle_of(name);
+        if default_if_unusable(Journal(&handle_of).erase(key).await)? {
             forgotten = Forgotten::Done;
         }
         let erased = default_if_unusable(action_log::erase_reasons(handle, key).await);

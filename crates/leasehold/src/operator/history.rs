@@ -15,8 +15,9 @@ use crate::job::{self, PastRun, RunState};
 use crate::key_list::default_if_unusable;
 use crate::recorder::action_log::{ActionKind, ActionReader, Logged, OperatorAction, StoredAction};
 use crate::recorder::incident_log::{self, LogChange, StoredIncident};
+use crate::recorder::journal::Journal;
 use crate::recorder::stored::{self, HoldState, MAX_ENTRIES, StoredHistory, StoredHold, id_of};
-use crate::recorder::{MAX_END_WRITE_LAG, budget, hold_from_party};
+use crate::recorder::{MAX_END_WRITE_LAG, brief, budget, hold_from_party};
 use crate::records::{self, millis};
 use crate::session::Handle;
 
@@ -193,12 +194,16 @@ impl Client {
             tokio::time::sleep(delay).await;
             snapshot = HistorySnapshot::take(handle, &key).await?;
         }
-        let actions = ActionReader::default();
-        let (own, ledger, logged) = futures::join!(
+        let (actions, handle_of) = (ActionReader::default(), |name: &Key| &**self.handle_of(name));
+        let journal = Journal(&handle_of);
+        let (brief, own, ledger, logged) = futures::join!(
+            journal.holds(&key),
             records::reading(handle, &key),
             budget::read(handle),
             actions.of_key(handle, &key)
         );
+        // The journal may be on another shard, whose outage must not hide the rest of the history.
+        snapshot.add_brief(default_if_unusable(brief).unwrap_or((Vec::new(), snapshot.now)));
         let (own, ledger, logged) =
             (own?.written, default_if_unusable(ledger.map(|found| found.body))?, logged?);
         let Logged { actions: logged, dropped_until: actions_dropped_until } = logged;
@@ -305,6 +310,8 @@ pub(crate) struct HistorySnapshot {
     live_claims: HashSet<u64>,
     /// Whether the store may have forgotten holders that are still working.
     is_in_quarantine: bool,
+    /// Brief holds that ended up to this time may have been dropped from the journal.
+    journal_cut: u64,
     now: u64,
 }
 
@@ -322,7 +329,12 @@ impl HistorySnapshot {
         let live_claims =
             holders.iter().filter_map(|holder| holder.claim.as_ref()).map(id_of).collect();
         let (stored, now) = stored::read(handle, key).await?;
-        Ok(Self { stored, holders, live_claims, is_in_quarantine, now })
+        Ok(Self { stored, holders, live_claims, is_in_quarantine, journal_cut: 0, now })
+    }
+
+    fn add_brief(&mut self, (holds, cut): (Vec<StoredHold>, u64)) {
+        self.stored.add_brief(holds, self.now);
+        self.journal_cut = cut;
     }
 
     /// Whether the hold at index `at` is unfinished, and the store has it or may get it back.
@@ -381,7 +393,15 @@ impl HistorySnapshot {
         // With no record, the key may be misspelled or its clients may have history disabled.
         let Some(first) = first else { return Duration::from_millis(now) };
         // A budget shortage only affects holds from before the record existed.
-        Duration::from_millis(since.unwrap_or(first).max(short_until.min(first)))
+        let since = since.unwrap_or(first).max(short_until.min(first));
+        // A busy gateway overwrites the journal quickly, which only matters if holds are ever brief.
+        let is_brief = |hold: &StoredHold| {
+            let end = hold.began.map(|began| began + millis(brief::MAX_LENGTH) * 2);
+            !hold.is_active() && Some(hold.until) <= end
+        };
+        let may_be_cut = runs.is_empty() && stored.holds.iter().any(is_brief);
+        let cut = if may_be_cut { self.journal_cut } else { self.journal_cut.min(first) };
+        Duration::from_millis(since.max(cut))
     }
 
     /// Current holds that are missing from the record.

@@ -195,6 +195,13 @@ impl Budget {
         *self.state.lock() = BudgetState::default();
     }
 
+    /// The shard's budget in bytes, according to the cache.
+    pub(super) fn limit(&self) -> u64 {
+        let state = self.state.lock();
+        let ledger = state.found.as_ref().and_then(|found| found.body.as_ref());
+        ledger.map_or(DEFAULT_LIMIT_BYTES, Ledger::limit)
+    }
+
     pub(super) fn note_store_full(&self) {
         self.state.lock().store_full_until = clock::now() + CACHE_TTL;
     }

@@ -5,8 +5,10 @@
 //! shutdown, and in operator calls that read or change a history.
 
 pub(crate) mod action_log;
+pub(crate) mod brief;
 pub(crate) mod budget;
 pub(crate) mod incident_log;
+pub(crate) mod journal;
 mod pace;
 pub(crate) mod redact;
 mod reporter;
@@ -25,6 +27,7 @@ use std::time::Duration;
 use leasehold_core::{Claim, ClaimId, Fence, Key, Moment, Note, Party, Terms};
 use leasehold_store::store::Store;
 
+use self::brief::BriefHolds;
 use self::incident_log::StoredIncident;
 use self::stored::{HoldState, REFRESH_INTERVALS, StoredHold, StoredRun, id_of};
 use self::updates::{HoldReport, PendingUpdates, WRITE_INTERVAL, local};
@@ -50,7 +53,7 @@ const RUN_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) const MAX_END_WRITE_LAG: Duration = Duration::from_millis(1250);
 
 /// A recorder shared by one or more clients. On drop, its tasks flush and exit.
-pub(crate) struct Recorder(Arc<Writer>, Scope);
+pub(crate) struct Recorder(Arc<Writer>, Scope, Arc<BriefHolds>);
 
 impl fmt::Debug for Recorder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -68,7 +71,8 @@ pub(crate) enum Scope {
 
 impl Recorder {
     pub(crate) fn new(store: Arc<dyn Store>, handles: &[Arc<Handle>], scope: Scope) -> Arc<Self> {
-        Arc::new(Self(Arc::new(Writer::new(store, handles)), scope))
+        let writer = Arc::new(Writer::new(store, handles));
+        Arc::new(Self(Arc::clone(&writer), scope, BriefHolds::new(writer)))
     }
 
     pub(crate) fn records_holds(&self) -> bool {
@@ -117,12 +121,16 @@ impl Recorder {
         terms: &Terms,
         requested_at: Moment,
     ) {
-        self.report(&claim.key, started_hold(claim, fence, terms, requested_at), None);
+        let hold = started_hold(claim, fence, terms, requested_at);
+        if let Some(hold) = self.2.start(&claim.key, hold) {
+            self.report(&claim.key, hold, None);
+        }
     }
 
     /// Records the renewal of a detached hold, which has no guard to report on it. A minute's
     /// renewals share one write.
     pub(crate) fn renewed(&self, claim: &Claim, ttl: Duration) {
+        self.2.promote(&claim.key);
         let state = self.0.state.lock();
         // Leave half of the backlog for new holds.
         let has_room =
@@ -148,7 +156,9 @@ impl Recorder {
     /// so the two reports are matched by claim ID.
     pub(crate) fn ended(&self, key: &Key, claim: &ClaimId, state: HoldState) {
         let (id, until) = (id_of(claim), local(clock::now()));
-        self.report(key, StoredHold { id, until, state, ..StoredHold::default() }, None);
+        if state != HoldState::Released || !self.2.release(key, id) {
+            self.report(key, StoredHold { id, until, state, ..StoredHold::default() }, None);
+        }
     }
 
     pub(crate) fn broken(&self, key: &Key, holder: &Party, by: &str, reason: &str) {
@@ -158,6 +168,7 @@ impl Recorder {
     }
 
     pub(crate) fn record_run(&self, key: &Key, run: StoredRun) {
+        self.2.promote(key);
         // Delay slightly, so that the release that follows shares the write.
         let due = clock::now() + START_WRITE_DELAY;
         self.0.update_backlog(key, true, |backlog| backlog.updates.add_run(run, due));
@@ -184,6 +195,7 @@ impl Recorder {
     }
 
     fn report(&self, key: &Key, hold: StoredHold, entry: Option<&Arc<Entry>>) {
+        self.2.promote(key);
         let (now, is_end) = (clock::now(), !hold.is_active());
         self.0.update_backlog(key, is_end, |backlog| {
             let due = match (is_end, now < backlog.paid) {
@@ -210,6 +222,10 @@ impl Recorder {
 
     /// Waits until the holds on `key` that have ended so far are written.
     pub(crate) async fn written(&self, key: &Key) {
+        if self.2.is_pending(Some(key)) {
+            self.2.expedite();
+            self.wait_until(clock::now() + WRITE_TIMEOUT, |_| !self.2.is_pending(Some(key))).await;
+        }
         let writes = self.0.state.lock().keys.get(key).map(|backlog| {
             backlog.writes + u64::from(backlog.is_writing) + u64::from(backlog.updates.has_an_end())
         });
@@ -220,6 +236,7 @@ impl Recorder {
     }
 
     pub(crate) async fn flush(&self) {
+        self.2.flush();
         expedite(&mut self.0.state.lock());
         let reporters = || self.0.shards.iter().map(|shard| &shard.reporter);
         for reporter in reporters() {
@@ -229,6 +246,7 @@ impl Recorder {
             let is_given_up =
                 |it: &Backlog| self.1 == Scope::Runs && it.is_stalled(RUN_WRITE_TIMEOUT);
             state.keys.values().all(|backlog| !backlog.is_urgent() || is_given_up(backlog))
+                && !self.2.is_pending(None)
                 && reporters().all(|reporter| reporter.is_done())
         };
         // If only runs are recorded, count the timeout from the last run. `write_run` has already
@@ -264,6 +282,7 @@ impl ClientState for Recorder {
 
 impl Drop for Recorder {
     fn drop(&mut self) {
+        self.2.flush();
         let mut state = self.0.state.lock();
         state.has_ended = true;
         expedite(&mut state);

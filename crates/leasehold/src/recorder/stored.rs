@@ -25,7 +25,7 @@ const DAY: u64 = 24 * 60 * 60 * 1000;
 pub(crate) const HOLD_RETENTION_MS: u64 = 30 * DAY;
 /// A history with a single hold expires sooner, because many keys, such as order IDs, are held only
 /// once.
-const SINGLE_HOLD_RETENTION_MS: u64 = 8 * DAY;
+pub(super) const SINGLE_HOLD_RETENTION_MS: u64 = 8 * DAY;
 /// A job may run only once a year.
 pub(super) const RUN_RETENTION_MS: u64 = 400 * DAY;
 /// How long a hold's end is kept while waiting for another process to write its start.
@@ -358,6 +358,14 @@ impl StoredHistory {
         } else if new.state == HoldState::Released {
             self.ends.push(new);
         }
+    }
+
+    /// Adds holds from the journal.
+    pub(crate) fn add_brief(&mut self, holds: Vec<StoredHold>, now: u64) {
+        for hold in holds {
+            self.add(hold, false, false);
+        }
+        self.expire(now);
     }
 
     /// Whether the holder would appear dead without this report.

@@ -104,8 +104,8 @@ pub(super) struct Writer {
 
 #[derive(Debug)]
 pub(super) struct ShardWriter {
-    handle: Arc<Handle>,
-    budget: Budget,
+    pub(super) handle: Arc<Handle>,
+    pub(super) budget: Budget,
     pub(super) reporter: Arc<Reporter>,
 }
 
