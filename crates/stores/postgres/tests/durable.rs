@@ -58,6 +58,8 @@ async fn a_hold_stays_in_its_row_until_another_claim_comes() {
 async fn only_its_own_session_and_key_release_a_hold() {
     direct_and_pooled(async |server, url| {
         let (alice, bob) = (Node::new(url).await, Node::new(url).await);
+        // A handle that has sent a batch keeps batching, and its release would not vacate the row.
+        let batching = Node::new(url).await.store;
         let (held, mut other) = (claim("k"), claim(&neighbour(server)));
         other.id = held.id;
         for is_batched in [false, true] {
@@ -65,7 +67,8 @@ async fn only_its_own_session_and_key_release_a_hold() {
                 alice.acquire(&held).await;
                 assert_eq!(places(server), "1|0|1");
                 let [left] = if is_batched {
-                    node.leave_among_many([wrong]).await
+                    let (store, session) = (Arc::clone(&batching), node.session.clone());
+                    Node { store, session }.leave_among_many([wrong]).await
                 } else {
                     [node.leave(wrong).await]
                 };

@@ -189,7 +189,10 @@ async fn a_connected_old_client_harms_no_hold_in_a_lock_row() {
     let shorten = format!("EXECUTE shorten('{session}', '{}', 300000000)", waiting.id.to_hex());
     assert!(old.connection.query_one(&shorten, &[]).await.unwrap().get::<_, bool>(0));
 
-    Node::new(&server.url()).await;
+    // This release's lock rows only become vacant after their first use.
+    let (node, first) = (Node::new(&server.url()).await, claim("other"));
+    node.acquire(&first).await;
+    node.leave(&first).await;
     let enter = SIXTH.enter(&SessionId::new(&session), &held);
     old.connection.batch_execute(&enter).await.unwrap();
     let in_row = "SELECT count(*) FROM leasehold.locks WHERE session IS NOT NULL AND NOT vacant";
