@@ -62,7 +62,7 @@ fn finish_remembers_the_values_of_begin() {
         for id in ["omitted", "contradicted", "extended"] {
             assert_eq!(begin(id, json!({ "fingerprint": "bb" })).problem(), "payload-mismatch");
             let replay = begin(id, json!({ "fingerprint": "aa" }));
-            assert_eq!(replay.body, json!({ "turn": null, "result": null }), "{id}");
+            assert_eq!((replay.problem(), &replay.body["result"]), ("done", &Value::Null), "{id}");
         }
     });
 }
