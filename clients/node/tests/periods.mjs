@@ -1,10 +1,12 @@
 // A job's scheduled time and attempt, and the calls that retry, pause and resume it.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import http from "node:http";
 import { test } from "node:test";
 
-import { Invalid, JobFailed, JobMissed, currentTurn } from "../leasehold-client.mjs";
-import { first, second } from "./site.mjs";
+import { Client, Invalid, JobFailed, JobMissed, Unavailable, currentTurn } from "../leasehold-client.mjs";
+import { addresses, first, isNative, second } from "./site.mjs";
 
 /** This evening is already the next day in UTC. */
 const RARE_EVENING = "CRON_TZ=America/New_York 0 30 23 1 7 ? 2020,2999";
@@ -42,4 +44,14 @@ test("a version is paused, resumed and retried", async () => {
   assert.ok(await first.withJob("audited", () => {}, { version: "2" }));
   assert.ok((await second.retryJob("audited", { version: "1" })).isAllowed);
   assert.ok(await first.withJob("audited", () => {}, { version: "1" }));
+});
+
+test("a retry that may have arrived is not resent", { skip: isNative }, async (context) => {
+  await (await first.begin("doubtful", { version: "1" }))?.fail();
+  const proxy = http.createServer((_, response) => response.writeHead(504, { connection: "close" }).end());
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  context.after(() => proxy.close());
+  const { port } = /** @type {import("node:net").AddressInfo} */ (proxy.address());
+  await assert.rejects(new Client([`http://127.0.0.1:${port}`, addresses[0]]).retryJob("doubtful"), Unavailable);
+  await assert.rejects(first.begin("doubtful", { version: "1" }), JobFailed);
 });

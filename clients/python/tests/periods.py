@@ -1,11 +1,12 @@
 """A job's scheduled time and attempt, and the calls that retry, pause and resume it."""
 
 import asyncio
+import http.server
 from datetime import date, datetime, timedelta, timezone
 
-from leasehold_client import Invalid, JobFailed, JobMissed, current_turn
+from leasehold_client import Client, Invalid, JobFailed, JobMissed, Unavailable, current_turn
 
-from tests.site import SiteTest
+from tests.site import SiteTest, gateway_only, in_thread
 
 #: This evening is already the next day in UTC.
 RARE_EVENING = "CRON_TZ=America/New_York 0 30 23 1 7 ? 2020,2999"
@@ -36,6 +37,26 @@ class PeriodsTest(SiteTest):
         self.assertIn("has succeeded", retry.detail)
         with self.first.lock("evening/inner"):
             self.assertRaises(RuntimeError, current_turn)
+
+    @gateway_only
+    def test_a_retry_that_may_have_arrived_is_not_resent(self) -> None:
+        class TimingOut(http.server.BaseHTTPRequestHandler):
+            def do_POST(self) -> None:
+                self.send_error(504)
+
+            do_GET = do_POST
+
+            def log_message(self, *_: object) -> None:
+                pass
+
+        self.first.begin("doubtful", version="1").fail()
+        proxy = http.server.HTTPServer(("127.0.0.1", 0), TimingOut)
+        in_thread(proxy.serve_forever)
+        self.addCleanup(proxy.server_close)
+        self.addCleanup(proxy.shutdown)
+        with Client(f"http://127.0.0.1:{proxy.server_port}", self.addresses[0]) as client:
+            self.assertRaises(Unavailable, client.retry_job, "doubtful")
+        self.assertRaises(JobFailed, self.first.begin, "doubtful", version="1")
 
     def test_a_job_is_paused_and_resumed(self) -> None:
         self.first.run_job("audited", lambda _: None, version="1")

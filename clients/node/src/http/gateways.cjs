@@ -110,6 +110,8 @@ class Gateways {
       if (now() >= Number(sendOptions.until) && resends-- > 0) attempts.push({ gateway, isFresh: true, isResend: true });
     };
     for (const [index, { gateway, isFresh, isResend }] of attempts.entries()) {
+      // A later request could retry the run that the first one allowed.
+      if (isDoubtful && !isFresh && path.endsWith("/retry")) break;
       if (isResend) await sleep(backoff.next(), signal);
       signal?.throwIfAborted();
       const [sent, id] = [now(), body?.request_id];

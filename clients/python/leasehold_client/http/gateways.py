@@ -332,6 +332,8 @@ class Gateways:
                 order.append(index)
 
         for turn, index in enumerate(order):
+            if doubtful and path.endswith("/retry"):
+                break  # a second request could retry the run that the first one allowed
             if turn >= count:
                 yield backoff.sleep()
             gateway, sent = self.all[index], now()
