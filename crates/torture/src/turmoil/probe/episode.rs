@@ -12,7 +12,6 @@ use leasehold_core::{
     Claim, Enter, Left, Note, Place, Provided, Record, Renewed, SessionId, Terms, Together,
 };
 
-use super::drill::Drill;
 use super::model::{Entry, Model};
 use crate::fixtures::{key, share, sleep_until, terms};
 use crate::turmoil::log::Span;
@@ -25,7 +24,7 @@ const REQUESTS_PER_BURST: usize = 20;
 const KEY_COUNT: usize = 4;
 
 pub(super) enum Stop {
-    /// A request failed, so the state of the store is unknown.
+    /// A request failed, so the state of the store is unknown, or a drill could not continue.
     Failed,
     Violation(String),
 }
@@ -70,17 +69,12 @@ impl<'a> Episode<'a> {
     }
 
     pub(super) async fn run(&mut self, recorder: &Recorder) -> Result<(), Stop> {
-        let (store, prefix, ttl) = (self.store, self.prefix, self.ttl);
-        let session = &self.open().await?;
-        // The drill has its own keys, so its failed requests do not affect the model.
-        if let Err(stop @ Stop::Violation(_)) = (Drill { store, session, prefix, ttl }).run().await
-        {
-            return Err(stop);
-        }
         let mut next_burst = clock::now();
         for _ in 0..BURSTS {
             sleep_until(next_burst).await;
-            self.open().await?;
+            let terms = Terms { detached: self.random_below(3) == 0, ..terms(self.ttl, "probe") };
+            let sent = clock::now();
+            self.sessions.push((self.store.open(&terms).await?, sent));
             // This keeps some holds beyond their first lease.
             for session in 0..self.sessions.len() {
                 if let Some(at) = self.valid_holder(|entry| entry.session == session) {
@@ -94,14 +88,6 @@ impl<'a> Episode<'a> {
             next_burst = next_burst + self.ttl * [1, 4, 7, 7, 14][self.random_below(5)] / 10;
         }
         Ok(())
-    }
-
-    async fn open(&mut self) -> Result<SessionId, Stop> {
-        let terms = Terms { detached: self.random_below(3) == 0, ..terms(self.ttl, "probe") };
-        let sent = clock::now();
-        let session = self.store.open(&terms).await?;
-        self.sessions.push((session.clone(), sent));
-        Ok(session)
     }
 
     fn random_below(&mut self, bound: usize) -> usize {

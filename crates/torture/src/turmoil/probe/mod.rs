@@ -3,8 +3,8 @@
 //!
 //! The checker's worker processes would need hours to send each of them by chance. A probe runs in
 //! the parent process without network faults, so it knows which requests the store has executed,
-//! and in which order. It repeats short random request sequences, called episodes, and runs a fixed
-//! one before each (`drill.rs`).
+//! and in which order. It repeats short random request sequences, called episodes, and runs fixed
+//! ones before each (`drill.rs`).
 
 mod drill;
 mod episode;
@@ -16,13 +16,14 @@ use std::time::Duration;
 use futures::future::join_all;
 use leasehold::clock;
 use leasehold::store::Store;
+use leasehold_core::Terms;
 use leasehold_core::backoff::Random;
 use tokio::time::timeout;
 
 use self::episode::{Episode, Stop};
 use super::observation::Event;
 use super::recorder::Recorder;
-use crate::fixtures::{HANG_TIMEOUT, sleep_until};
+use crate::fixtures::{HANG_TIMEOUT, sleep_until, terms};
 
 pub(super) const PROBE_KEY_PREFIX: &str = "probe/";
 
@@ -43,9 +44,19 @@ impl Probe {
         for number in 0_u64.. {
             let (seed, began) = (random.bits(), clock::now());
             let prefix = |copy| format!("{PROBE_KEY_PREFIX}{}/{number}/{copy}", self.name);
+            let terms = Terms { detached: number % 3 == 2, ..terms(self.ttl, "probe") };
+            join_all((0..self.copies).map(|copy| self.drills(prefix(copy), &terms))).await;
             join_all((0..self.copies).map(|copy| self.episode(prefix(copy), seed))).await;
             // Episodes fail immediately while the store is down.
             sleep_until(began + self.ttl / 2).await;
+        }
+    }
+
+    async fn drills(&self, prefix: String, terms: &Terms) {
+        let began = clock::now();
+        let running = drill::run_all(&*self.store, &prefix, terms);
+        if let Ok(Some(why)) = timeout(self.ttl + HANG_TIMEOUT, running).await {
+            self.recorder.observe(&prefix, began, Event::Probed { why });
         }
     }
 
