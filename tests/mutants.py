@@ -88,21 +88,21 @@ SQL = [
 
 # The tests that can notice a mutant of these scripts and functions.
 NOTICING = {
-    r"take(?!\(\))|take_permits": r"limiter|permit|in_one_step_what|checks_cost",
-    r"life|reclaim|begin_life|note_end|keep|durable|raise_fences|reap": r"quarantine|reclaim|crash|restart|clock|fence|copies|schema",
+    r"take(?!\(\))|take_permits": r"limiter|permit|an_atomic_take|checks_cost",
+    r"life|reclaim|begin_life|note_end|keep|durable|raise_fences|reap": r"quarantine|reclaim|crash|restart|clock|fenc|copies|schema",
     r"life_grants_from|note_beginning|recovered|this_server|is_subscriber|service|lacks_standby": r"lives|standby|upgrade",
-    r"amend": r"amend|downgrade|reads_on|note|slots|proclaim",
-    r"reserve": r"reserve|task|thousand|fence",
-    r"revoke": r"revok|behind_our_back|break|disturb",
-    r"inspect|line\(\)|keys": r"line|inspect|seen|list|counts|told|examination|random",
-    r"read|write|record|records|sweep": r"record|job|office|observer|slots|experience|version|limiter",
+    r"amend": r"amend|downgrade|reads_on|note|slot|proclaim",
+    r"reserve": r"reserve|task|thousand|fenc",
+    r"revoke": r"revo[kc]|removed_externally|break|disturb|side_effects",
+    r"inspect|line\(\)|keys": r"line|queue|names_the|inspect|seen|list|counts|told|examination|random",
+    r"read|write|record|records|sweep": r"record|job|a_write|office|candidate|observer|slot|statistics|experience|version|limiter",
     r"enter_each|leave_each|enter_group|leave_group": r"batch|group",
-    r"enter_all|lock_keys": r"many|one_step|same_keys|random",
+    r"enter_all|lock_keys": r"many|one_step|enter_all|_keys|random",
 }
 # These tests cannot notice the other mutants. They are about servers, connections, files and rates.
 ELSEWHERE = (
     r"\b(access|cluster|connect|examine|file|full|half_open|names|outage|replicas|sentinel|tls|urls|users)::"
-    r"|limiter|permit|checks_cost|in_one_step_what|examination|every_case|rule_[89]"
+    r"|limiter|permit|checks_cost|an_atomic_take|examination|every_case|rule_[89]"
 )
 # These tests repeat the suite with another server or another way to it, or only start a worker.
 REPEATED = r"(valkey|shard|(redis|postgres)_(\d+|sentinel|cluster|pooler))::|the_test_program_is_a_worker"

@@ -36,7 +36,7 @@ pub(crate) fn renewable_ttl(store: &dyn Store, seconds: u64) -> Duration {
 
 pub(crate) async fn soon<F: IntoFuture>(what: &str, future: F) -> F::Output {
     let outcome = tokio::time::timeout(HANG_TIMEOUT, future).await;
-    outcome.unwrap_or_else(|_| panic!("{what}: not within {HANG_TIMEOUT:?}"))
+    outcome.unwrap_or_else(|_| panic!("{what}: timed out after {HANG_TIMEOUT:?}"))
 }
 
 /// Yields up to `max` round numbers. Stops after a minute, once at least a quarter are done, so
@@ -72,9 +72,9 @@ pub(crate) fn spawn<T: Send + 'static>(
 
 /// Revokes the key's first holder, as an operator would.
 pub(crate) async fn revoke_holder(store: &dyn Store, key_text: &str) {
-    let line = store.inspect(&key(key_text)).await.expect("answers");
-    let held = line.holders.first().and_then(|holder| holder.claim).expect("somebody holds");
-    assert!(store.revoke(&key(key_text), &held).await.expect("revokes"));
+    let line = store.inspect(&key(key_text)).await.expect("the request failed");
+    let held = line.holders.first().and_then(|holder| holder.claim).expect("the key has no holder");
+    assert!(store.revoke(&key(key_text), &held).await.expect("failed to revoke"));
 }
 
 pub(crate) fn claim(key_text: &str) -> Claim {
@@ -89,7 +89,10 @@ pub(crate) fn assert_time_left(
 ) {
     assert!(left.is_some() || !store.guarantees().tells_time_left, "`tells_time_left` is set");
     if let Some(left) = left {
-        assert!(!left.is_zero() && possible.contains(&left), "{left:?} left, not {possible:?}");
+        assert!(
+            !left.is_zero() && possible.contains(&left),
+            "{left:?} left, expected {possible:?}"
+        );
     }
 }
 
@@ -105,7 +108,7 @@ pub(crate) fn assert_names_store(error: &Error, store: &dyn Store) {
 pub(crate) async fn assert_times_out(lock: &Lock) {
     let mut wait = Duration::from_millis(50);
     loop {
-        let error = lock.lock_within(wait).await.expect_err("it is held");
+        let error = lock.lock_within(wait).await.expect_err("the lock should be held");
         if error.kind() != ErrorKind::Unavailable || wait > HANG_TIMEOUT / 4 {
             assert_eq!(error.kind(), ErrorKind::TimedOut, "{error}");
             return;
@@ -118,20 +121,20 @@ pub(crate) fn chaos_client(bench: &dyn Bench, ttl: Duration) -> (Chaos, Client) 
     let chaos = Chaos::new(bench.handle());
     // A background history write could consume a fault meant for another request.
     let builder = Client::builder().store(chaos.clone()).ttl(ttl).history(false);
-    (chaos, builder.build().expect("a client"))
+    (chaos, builder.build().expect("invalid client"))
 }
 
 /// A client that signals a loss half a TTL before the deadline, in case the machine stalls between
 /// the signal and reading the clock.
 pub(crate) fn long_grace_client(store: Arc<dyn Store>, ttl: Duration) -> Client {
     let builder = Client::builder().shared_store(store).ttl(ttl).grace(ttl / 2);
-    builder.build().expect("a client")
+    builder.build().expect("invalid client")
 }
 
 /// A client whose locks outlive it once their guards are detached.
 pub(crate) fn detached_client(store: Arc<dyn Store>, ttl: Duration) -> Client {
     let builder = Client::builder().shared_store(store).ttl(ttl).detached(true);
-    builder.build().expect("a client")
+    builder.build().expect("invalid client")
 }
 
 #[derive(Debug)]
@@ -174,7 +177,7 @@ impl Actor {
                     // The previous attempt's claim may still hold the key.
                     Ok(Place::Refused(_)) if stalled => {}
                     Err(error) if stalled && error.is_transient() => {}
-                    other => panic!("{:?} is free, and yet: {other:?}", hold.key),
+                    other => panic!("{:?} should be free: {other:?}", hold.key),
                 }
             }
         };
@@ -198,7 +201,7 @@ impl Actor {
                 match store.open(terms).await {
                     // A busy server may close a connection that it has just accepted.
                     Err(error) if error.is_transient() => poll_pause().await,
-                    opened => return (opened.expect("opens a session"), sent),
+                    opened => return (opened.expect("failed to open a session"), sent),
                 }
             }
         };
@@ -234,20 +237,20 @@ impl Actor {
         let place =
             self.retry_on_timeout("enter", || self.store.enter(&self.session, claim, enter)).await;
         if let Ok(Place::Waiting(waiting)) = &place {
-            self.waiting.lock().expect("no panic").insert(claim.id, waiting.clone());
+            self.waiting.lock().expect("panicked").insert(claim.id, waiting.clone());
         }
         place
     }
 
     /// Waits until a waiting claim is notified or is due to poll again.
     pub(crate) async fn woken(&self, claim: &Claim) -> Option<Fence> {
-        soon("woken", self.woken_without_timeout(claim)).await
+        soon("a wake-up", self.woken_without_timeout(claim)).await
     }
 
     async fn woken_without_timeout(&self, claim: &Claim) -> Option<Fence> {
-        let waiting = self.waiting.lock().expect("no panic").get(&claim.id).cloned();
-        let waiting = waiting.expect("the claim waits");
-        self.store.woken(&self.session, claim, waiting).await.expect("a hint")
+        let waiting = self.waiting.lock().expect("panicked").get(&claim.id).cloned();
+        let waiting = waiting.expect("the claim is not waiting");
+        self.store.woken(&self.session, claim, waiting).await.expect("the wait failed")
     }
 
     /// Enters all claims in one step. Returns `None` if the store enters them one by one.
@@ -260,14 +263,14 @@ impl Actor {
     }
 
     pub(crate) async fn tries(&self, claim: &Claim) -> Place {
-        self.enter(claim, Enter::Try).await.expect("the store answers a try")
+        self.enter(claim, Enter::Try).await.expect("the request failed")
     }
 
     /// Tries to acquire, and panics unless the claim is granted.
     pub(crate) async fn holds(&self, claim: &Claim) -> Fence {
         match self.tries(claim).await {
             Place::Held(fence) => fence,
-            other => panic!("{:?} is free, and yet: {other:?}", claim.key),
+            other => panic!("{:?} should be free: {other:?}", claim.key),
         }
     }
 
@@ -275,15 +278,15 @@ impl Actor {
     pub(crate) async fn refused(&self, claim: &Claim) -> Ahead {
         match self.tries(claim).await {
             Place::Refused(ahead) => ahead,
-            other => panic!("{:?} is not free, and yet: {other:?}", claim.key),
+            other => panic!("{:?} should be busy: {other:?}", claim.key),
         }
     }
 
     /// Enters the claim, and panics unless it has to wait.
     pub(crate) async fn waits(&self, claim: &Claim) -> Ahead {
-        match self.enter(claim, Enter::Wait).await.expect("the store answers an enter") {
+        match self.enter(claim, Enter::Wait).await.expect("the request failed") {
             Place::Waiting(waiting) => waiting.ahead,
-            other => panic!("{:?} is not free, and yet: {other:?}", claim.key),
+            other => panic!("{:?} should be busy: {other:?}", claim.key),
         }
     }
 
@@ -294,10 +297,10 @@ impl Actor {
 
     pub(crate) async fn until_held_without_timeout(&self, claim: &Claim) -> Fence {
         loop {
-            match self.enter(claim, Enter::Wait).await.expect("answers") {
+            match self.enter(claim, Enter::Wait).await.expect("the request failed") {
                 Place::Held(fence) => return fence,
                 Place::Waiting(_) => drop(self.woken_without_timeout(claim).await),
-                refused @ Place::Refused(_) => panic!("a wait was refused: {refused:?}"),
+                refused @ Place::Refused(_) => panic!("a wait was rejected: {refused:?}"),
             }
         }
     }
@@ -320,34 +323,34 @@ impl Actor {
     pub(crate) async fn leave(&self, claim: &Claim) -> Left {
         self.retry_on_timeout("leave", || self.store.leave(&self.session, claim))
             .await
-            .expect("it answers")
+            .expect("the request failed")
     }
 
     pub(crate) async fn amend(&self, claim: &Claim) -> bool {
-        soon("amend", self.store.amend(&self.session, claim)).await.expect("the store answers")
+        soon("amend", self.store.amend(&self.session, claim)).await.expect("the request failed")
     }
 
     pub(crate) async fn renew(&self, roll: &[Claim]) -> Renewed {
         self.retry_on_timeout("renew", || self.store.renew(&self.session, roll))
             .await
-            .expect("it answers")
+            .expect("the request failed")
     }
 
     pub(crate) async fn inspect(&self, key_text: &str) -> Line {
-        soon("inspect", self.store.inspect(&key(key_text))).await.expect("the store answers")
+        soon("inspect", self.store.inspect(&key(key_text))).await.expect("the request failed")
     }
 
     /// The key's holders and waiters, in arrival order.
     pub(crate) async fn line(&self, key_text: &str) -> (Vec<ClaimId>, Vec<ClaimId>) {
         let line = self.inspect(key_text).await;
         let ids = |side: Vec<leasehold_core::Party>| {
-            side.into_iter().map(|party| party.claim.expect("a claim of ours")).collect()
+            side.into_iter().map(|party| party.claim.expect("no claim id")).collect()
         };
         (ids(line.holders), ids(line.waiters))
     }
 
     pub(crate) async fn close(&self) {
-        soon("close", self.store.close(&self.session)).await.expect("the store answers");
+        soon("close", self.store.close(&self.session)).await.expect("the request failed");
     }
 }
 

@@ -40,54 +40,48 @@ pub const CATALOGUE: &[StoreFault] = &[
         "demoted-server",
         "A server loses its role or its quorum, and its connections stay open.",
     ),
-    store_specific("stale-read", "A read is answered from an older copy of the data."),
+    store_specific("stale-read", "A read is served from an older copy of the data."),
     StoreFault {
         name: "late-request",
-        meaning: "A request is carried out after its caller has asked again or given up.",
+        meaning: "A request is executed after its caller has retried or given up.",
         cases: &[
-            "a_late_request_blocks_no_key_and_frees_none",
-            "rule_6_an_enter_that_lands_after_its_caller_gave_up_is_left",
-            "a_late_beginning_does_not_undo_the_end_of_a_job",
-            "a_renewal_that_crosses_the_release_revives_nothing",
+            "a_late_request_neither_blocks_nor_frees_a_key",
+            "rule_6_an_enter_arriving_after_cancellation_is_released",
+            "a_late_start_record_does_not_overwrite_the_result",
+            "a_renewal_racing_a_release_does_not_revive_it",
         ],
     },
     StoreFault {
         name: "lost-answer",
-        meaning: "A request is carried out, and its answer never arrives.",
+        meaning: "A request is executed, but its response never arrives.",
         cases: &[
-            "a_lost_answer_leaves_one_hold_and_then_none",
-            "a_write_whose_answer_is_lost_is_not_called_refused",
-            "an_unknown_enter_is_resolved_by_its_claim",
-            "a_job_through_lost_replies_is_done_once",
+            "a_lost_response_does_not_duplicate_or_leak_a_hold",
+            "a_lost_write_response_is_not_reported_as_a_conflict",
+            "a_lost_enter_response_is_retried_with_the_same_claim",
+            "a_job_runs_once_despite_lost_responses",
         ],
     },
-    store_specific("throttled-request", "The server refuses a request because it has too many."),
+    store_specific("throttled-request", "The server rejects a request because it is overloaded."),
     StoreFault {
         name: "far-client",
-        meaning: "Each request of one client takes much longer than those of the others.",
+        meaning: "One client has a much higher latency than the others.",
         cases: &[
-            "a_far_client_takes_turns_and_counts_from_its_request",
-            "rule_2_a_late_grant_is_no_grant_and_is_given_back",
-            "rule_2_a_slow_answer_moves_no_deadline",
+            "a_distant_client_measures_its_lease_from_the_request",
+            "rule_2_a_late_grant_is_released_unused",
+            "rule_2_a_slow_response_does_not_extend_the_deadline",
         ],
     },
     store_specific("blocked-row", "Another program keeps the data of one key locked."),
-    store_specific(
-        "changed-address",
-        "The address in the URL leads to another server than before.",
-    ),
+    store_specific("changed-address", "The address in the URL now leads to a different server."),
     store_specific(
         "changed-credential",
         "A password, a token or a certificate is replaced while in use.",
     ),
-    store_specific(
-        "slewing-clock",
-        "The clock of the server runs faster or slower than that of a client.",
-    ),
+    store_specific("slewing-clock", "The server's clock runs faster or slower than a client's."),
     store_specific("lost-data", "The server comes back empty, or with older data."),
     store_specific(
         "silent-member",
-        "One of several servers keeps its connections and answers nothing.",
+        "One of several servers keeps its connections but does not respond.",
     ),
 ];
 
@@ -108,7 +102,7 @@ pub fn check<'a>(rows: &'a str, tests: &BTreeSet<String>) -> Result<Vec<&'a str>
         let (fault, coverage) = row.split_once(char::is_whitespace).unwrap_or((row, ""));
         covered.insert(fault);
         if !CATALOGUE.iter().any(|known| known.name == fault) {
-            errors.push(format!("line {number}: {fault:?} is no fault of the catalogue"));
+            errors.push(format!("line {number}: {fault:?} is not in the fault catalog"));
         }
         let coverage = coverage.trim();
         match coverage.split_once(':') {
@@ -172,7 +166,7 @@ mod tests {
             ("lost-data helper", "\"helper\" is not the name of a test"),
             ("lost-data cannot:", "\"cannot:\" is not"),
             ("lost-data", "\"\" is not"),
-            ("lost-date forgets", "\"lost-date\" is no fault"),
+            ("lost-date forgets", "\"lost-date\" is not in"),
         ] {
             let errors = check(&rows_with(row), &tests).expect_err(row);
             assert!(errors.contains(says), "{errors}");
@@ -180,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn the_cases_of_the_catalogue_exist() {
+    fn the_catalog_names_only_existing_cases() {
         for name in CATALOGUE.iter().flat_map(|fault| fault.cases) {
             assert!(NAMES.contains(name), "{name}");
         }

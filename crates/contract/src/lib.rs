@@ -67,15 +67,15 @@
 //!
 //! | rule | cases, each named `rule_N_…` |
 //! |---|---|
-//! | 1 a client cannot release or revive another client's claim | `nobody_leaves_for_another`, `a_second_leave_does_not_free_the_next_holder`, `nothing_revives_a_lapsed_hold` |
-//! | 2 deadlines are measured from before the request is sent | `a_late_grant_is_no_grant_and_is_given_back`, `a_slow_answer_moves_no_deadline`, `a_hand_over_counts_from_the_last_acknowledged_renewal`, `a_slow_renewal_by_token_moves_no_deadline` |
+//! | 1 a client cannot release or revive another client's claim | `no_claim_releases_another`, `a_second_leave_does_not_free_the_next_holder`, `nothing_revives_an_expired_hold` |
+//! | 2 deadlines are measured from before the request is sent | `a_late_grant_is_released_unused`, `a_slow_response_does_not_extend_the_deadline`, `a_handoff_counts_from_the_last_acknowledged_renewal`, `a_slow_renewal_by_token_does_not_add_time` |
 //! | 3 a guard detects a lost lock on its own | `loss_comes_before_the_deadline_on_any_fault`, `…_without_the_server`, `the_first_check_after_a_stop_fails` |
-//! | 4 `check` and `run` stop in time | `check_holds_until_the_loss_and_never_after`, `run_drops_its_future_on_loss` |
-//! | 5 fencing tokens increase | `fences_grow_through_every_way_a_hold_ends`, `…_hand_overs`, `…_reopening`, `…_a_restart_of_the_server`, `fences_of_concurrent_grants_are_unique` |
-//! | 6 cancel safety | `a_dropped_enter_is_undone_by_a_leave`, `a_dropped_enter_alone_lasts_one_ttl_at_most`, `a_late_enter_leaves_no_lasting_ghost`, `dropping_a_lock_at_any_await_leaves_nothing`, `…_a_release_…`, `…_a_run_…`, `an_enter_that_lands_after_its_caller_gave_up_is_left` |
-//! | 7 no lock without a lease | `renewal_stops_with_the_last_handle`, `max_hold_ends_what_renewals_would_keep` |
-//! | 8 invalid timing is rejected at construction | `bad_timing_is_refused_at_construction`, `a_ttl_below_the_minimum_is_refused_by_name` |
-//! | 9 tokens and passwords stay secret | `no_token_and_no_password_is_ever_shown`, `an_examination_shows_no_secret` |
+//! | 4 `check` and `run` stop in time | `check_passes_only_until_the_loss`, `run_drops_its_future_on_loss` |
+//! | 5 fencing tokens increase | `fences_increase_however_a_hold_ends`, `…_across_handoffs`, `…_across_reopening`, `…_across_server_restarts`, `fences_of_concurrent_grants_are_unique` |
+//! | 6 cancel safety | `a_dropped_enter_is_undone_by_a_leave`, `a_dropped_enter_alone_lasts_one_ttl_at_most`, `a_late_enter_leaves_no_permanent_claim`, `dropping_a_lock_at_any_await_leaves_nothing`, `…_a_release_…`, `…_a_run_…`, `an_enter_arriving_after_cancellation_is_released` |
+//! | 7 no lock without a lease | `renewal_stops_with_the_last_handle`, `max_hold_expires_a_hold_despite_renewals` |
+//! | 8 invalid timing is rejected at construction | `invalid_timing_is_rejected_at_construction`, `a_ttl_below_the_minimum_is_rejected` |
+//! | 9 tokens and passwords stay secret | `tokens_and_passwords_are_never_shown`, `an_examination_shows_no_secret` |
 //!
 //! A store's [`Guarantees`](leasehold::store::Guarantees) describe what else it promises. Each
 //! built-in store has a test for each of its properties.
@@ -91,7 +91,7 @@
 //!
 //! # The randomized checker
 //!
-//! The case `processes_in_turmoil_keep_the_rules` runs a fleet of worker processes that use
+//! The case `processes_keep_the_rules_under_random_faults` runs a fleet of worker processes that use
 //! mutexes, semaphores and read-write locks. Workers are killed, paused, disconnected and slowed
 //! down, and their locks are revoked. The server is paused, killed and restarted, runs out of
 //! space, or has its clock stepped by an hour. With a file-based store, workers run as different

@@ -41,17 +41,17 @@ impl Need {
             Self::Durability => "the store does not promise to survive a crash",
             Self::Freezes => "the store cannot freeze a key",
             Self::Line => "the store has no queue of waiters",
-            Self::Link => "the bench has no network to disturb",
+            Self::Link => "the bench cannot inject network faults",
             Self::Lists => "the store cannot list its records",
             Self::Processes => "the store is private to one process",
             Self::Records => "the store keeps no records",
-            Self::Register => "the clients of the store do not compete for one value",
+            Self::Register => "the store is not built on compare-and-set",
             Self::Reserves => "the store cannot reserve fencing tokens",
             Self::Seals => "the store does not seal finished ids",
             Self::Server => "the bench has no server to stop",
-            Self::Speed => "the store answers slowly",
-            Self::Takes => "the store does not take permits in one step",
-            Self::Together => "the store does not lock several keys in one step",
+            Self::Speed => "the store responds slowly",
+            Self::Takes => "the store cannot take permits atomically",
+            Self::Together => "the store cannot lock several keys atomically",
         }
     }
 }
@@ -89,11 +89,14 @@ pub(crate) async fn records(bench: &dyn Bench) -> bool {
     if store.guarantees().has(Property::Records) {
         return true;
     }
-    let record = Record::new(b"x", LASTING_TTL).expect("a record");
+    let record = Record::new(b"x", LASTING_TTL).expect("invalid record");
     assert_unsupported(&*store, store.read(&key("k")).await);
     assert_unsupported(&*store, store.write(&key("k"), Provided::Unchanged(None), &record).await);
     let client = client(Arc::clone(&store), LASTING_TTL);
-    assert_unsupported(&*store, client.job("k", Schedule::version("v1").expect("a schedule")));
+    assert_unsupported(
+        &*store,
+        client.job("k", Schedule::version("v1").expect("invalid schedule")),
+    );
     assert_unsupported(&*store, client.limiter("k", "1/s", Away::Open));
     assert_unsupported(&*store, client.idempotency_key("k"));
     assert_unsupported(&*store, client.mutex("k").and_then(|lock| lock.newest_wins(None)));
@@ -115,12 +118,12 @@ pub(crate) async fn counting(bench: &dyn Bench) -> bool {
             assert_unsupported(&*store, alice.enter(&share("k", units, limit), enter).await);
         }
     }
-    assert_eq!(alice.line("k").await, (vec![], vec![]), "the refusal left nothing");
+    assert_eq!(alice.line("k").await, (vec![], vec![]), "a rejected claim stayed");
     let hold = claim("k");
     alice.holds(&hold).await;
     let amended = hold.amended(note("another"), NonZeroU32::MIN);
     assert_unsupported(&*store, store.amend(&alice.session, &amended).await);
-    assert_eq!(alice.leave(&hold).await, Left::Released, "the hold is as it was");
+    assert_eq!(alice.leave(&hold).await, Left::Released, "the hold was affected");
     let client = client(Arc::clone(&store), LASTING_TTL);
     assert_unsupported(&*store, client.rwlock("k"));
     assert_unsupported(&*store, client.semaphore("k", 2));
@@ -130,9 +133,9 @@ pub(crate) async fn counting(bench: &dyn Bench) -> bool {
 
 /// Checks that a request for the key `k` was rejected as unsupported.
 fn assert_unsupported<T>(store: &dyn Store, outcome: Result<T>) {
-    let Err(error) = outcome else { panic!("a store that lacks an ability says so at once") };
+    let Err(error) = outcome else { panic!("an unsupported request succeeded") };
     assert_eq!((error.kind(), error.effect()), (ErrorKind::Unsupported, Effect::None), "{error}");
     assert_eq!(error.store(), Some(store.to_string().as_str()), "{error}");
     assert_eq!(error.key(), Some(&key("k")), "{error}");
-    assert!(!error.is_transient(), "asking again does not help");
+    assert!(!error.is_transient(), "the error should be permanent");
 }

@@ -21,14 +21,14 @@ const CASE_TIMEOUT: Duration = Duration::from_mins(3);
 
 /// Cases that stop the [server](Bench::server), which would disrupt concurrent cases.
 const SERVER_STOPPING_CASES: [&str; 8] = [
-    "a_closed_limiter_allows_nothing_while_the_store_is_away",
-    "a_hold_outlives_a_crash_of_the_server_where_that_is_promised",
-    "a_waiter_outlasts_the_server",
+    "a_closed_limiter_allows_nothing_during_an_outage",
+    "a_hold_survives_a_server_crash_if_guaranteed",
+    "a_waiter_survives_a_server_restart",
     "an_examination_of_a_dead_server_is_an_error",
-    "processes_in_turmoil_keep_the_rules",
+    "processes_keep_the_rules_under_random_faults",
     "rule_3_loss_comes_before_the_deadline_without_the_server",
-    "rule_5_fences_grow_through_a_restart_of_the_server",
-    "rule_9_no_token_and_no_password_is_ever_shown",
+    "rule_5_fences_increase_across_server_restarts",
+    "rule_9_tokens_and_passwords_are_never_shown",
 ];
 
 /// Runs the named case against a fresh bench, on a runtime with two worker threads.
@@ -55,14 +55,14 @@ fn run_case<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) -> Outcome {
         .worker_threads(2)
         .enable_all()
         .build()
-        .expect("a runtime starts");
+        .expect("failed to build a runtime");
     let whole = async {
         let case = case_named(name);
         let bench = bench().await;
         let limit = CASE_TIMEOUT + Duration::from_secs(30) * turmoil::rounds();
         let limit = limit + progress_time().unwrap_or_default().saturating_sub(CASE_TIMEOUT / 2);
         let ended = tokio::time::timeout(limit, unmet_in((case.run)(&bench))).await;
-        ended.unwrap_or_else(|_| panic!("{name} does not end: given up after {limit:?}"))
+        ended.unwrap_or_else(|_| panic!("{name} timed out after {limit:?}"))
     };
     let outcome = catch_unwind(AssertUnwindSafe(|| runtime.block_on(whole)));
     // A spinning task would block a graceful shutdown forever and hide the failure.
@@ -92,7 +92,7 @@ fn report(test: &str, case: &str, outcome: &Outcome) -> &'static str {
         let line = format!("{package}\t{test}\t{case}\t{verdict}\t{reason}\n");
         let file = File::options().create(true).append(true).open(path);
         let written = file.and_then(|mut file| file.write_all(line.as_bytes()));
-        written.expect("LEASEHOLD_CASE_REPORT must name a file that can be written");
+        written.expect("LEASEHOLD_CASE_REPORT must name a writable file");
     }
     verdict
 }
@@ -128,26 +128,26 @@ pub fn run_each<B: Bench>(
     let (test, failed) = (test_name(), Mutex::new(Vec::new()));
     for (names, threads) in [(together, at_once.max(1)), (alone, 1)] {
         let names = Mutex::new(names.into_iter());
-        let next = || names.lock().expect("no panic").next();
+        let next = || names.lock().expect("panicked").next();
         let work = || {
             while let Some(name) = next() {
                 let began = leasehold::clock::now();
                 let outcome = run_case(name, &bench);
                 let took = leasehold::clock::now().since(began);
                 println!("{} {name} in {took:.1?}", report(&test, name, &outcome));
-                failed.lock().expect("no panic").extend(outcome.is_err().then_some(name));
+                failed.lock().expect("panicked").extend(outcome.is_err().then_some(name));
             }
         };
         thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
     }
-    let failed = failed.into_inner().expect("no panic");
+    let failed = failed.into_inner().expect("panicked");
     assert!(failed.is_empty(), "these cases failed: {}", failed.join(","));
 }
 
 fn choose(mut cases: Vec<&'static str>, parts: &str) -> Vec<&'static str> {
     for part in parts.split(',') {
         let is_known = NAMES.iter().any(|name| name.contains(part));
-        assert!(is_known, "LEASEHOLD_CASES: no case of the suite has `{part}` in its name");
+        assert!(is_known, "LEASEHOLD_CASES: no case has `{part}` in its name");
     }
     cases.retain(|name| parts.split(',').any(|part| name.contains(part)));
     assert!(
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_case_that_lacks_something_has_not_passed() {
+    async fn an_unmet_prerequisite_is_reported() {
         assert_eq!(unmet_in(async { lacks(Need::Line) }).await, Some(Need::Line));
         assert_eq!(unmet_in(async {}).await, None);
     }

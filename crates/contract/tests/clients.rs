@@ -1,4 +1,4 @@
-//! Clients of a store with faults, and how the tests wait for them.
+//! Helpers that build clients on a fault-injecting store and wait for them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,19 +7,19 @@ use leasehold::{Client, ClientBuilder};
 use leasehold_torture::chaos::Chaos;
 
 pub(crate) const TTL: Duration = Duration::from_secs(3);
-/// Long enough for everything that should happen.
+/// The timeout for anything that a test expects to happen.
 pub(crate) const SOON: Duration = Duration::from_secs(20);
 
-pub(crate) fn over(store: &Chaos) -> ClientBuilder {
+pub(crate) fn client_for(store: &Chaos) -> ClientBuilder {
     Client::builder().shared_store(Arc::new(store.clone())).ttl(TTL)
 }
 
 pub(crate) async fn soon<T>(future: impl Future<Output = T>) -> T {
-    tokio::time::timeout(SOON, future).await.expect("in time")
+    tokio::time::timeout(SOON, future).await.expect("timed out")
 }
 
-/// Lets all tasks run. Time stands still as long as a task has something to do.
-pub(crate) async fn all_run() {
+/// Lets all tasks run. The paused clock does not advance while any task is runnable.
+pub(crate) async fn run_tasks() {
     for _ in 0..1000 {
         tokio::task::yield_now().await;
     }

@@ -1,4 +1,4 @@
-//! The history of keys and jobs, over the store in memory and with a simulated clock.
+//! Tests of key and job history, on the in-memory store with a simulated clock.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,15 +21,15 @@ impl Fleet {
         Self(Arc::new(Memory::new()))
     }
 
-    /// A client with a history, and its own way to the store.
+    /// Returns a builder for a client that records history, and that client's fault injector.
     pub(crate) fn builder(&self, owner: &str) -> (ClientBuilder, Chaos) {
-        let way = Chaos::new(Arc::<Memory>::clone(&self.0));
-        (Client::builder().shared_store(Arc::new(way.clone())).owner(owner).history(true), way)
+        let chaos = Chaos::new(Arc::<Memory>::clone(&self.0));
+        (Client::builder().shared_store(Arc::new(chaos.clone())).owner(owner).history(true), chaos)
     }
 
     pub(crate) fn client(&self, owner: &str) -> (Client, Chaos) {
-        let (builder, way) = self.builder(owner);
-        (builder.build().unwrap(), way)
+        let (builder, chaos) = self.builder(owner);
+        (builder.build().unwrap(), chaos)
     }
 
     pub(crate) fn reader(&self) -> Client {
@@ -50,7 +50,7 @@ impl Fleet {
     }
 }
 
-pub(crate) async fn pass(time: Duration) {
+pub(crate) async fn elapse(time: Duration) {
     // sleep: the clock is simulated.
     tokio::time::sleep(time).await;
 }
@@ -66,21 +66,21 @@ pub(crate) async fn turn(job: &Job) -> Turn {
     }
 }
 
-fn strip(job: &JobStatus) -> Vec<(RunState, u64)> {
+fn summarize(job: &JobStatus) -> Vec<(RunState, u64)> {
     job.runs.iter().map(|run| (run.state, run.missed.max(run.tries.into()))).collect()
 }
 
 #[tokio::test(start_paused = true)]
 async fn the_history_names_a_holder_that_died() {
     let fleet = Fleet::new();
-    let ((alice, way), (bob, _)) = (fleet.client("alice"), fleet.client("bob"));
+    let ((alice, chaos), (bob, _)) = (fleet.client("alice"), fleet.client("bob"));
     let _guard = lock(&alice).await;
-    pass(HOUR).await;
+    elapse(HOUR).await;
     assert_eq!(fleet.states().await, [("alice".into(), HoldState::Held)]);
-    way.all(Fault::Freeze);
+    chaos.all(Fault::Freeze);
     let death = fleet.now().await;
     let next = lock(&bob).await;
-    pass(HOUR).await;
+    elapse(HOUR).await;
     next.release().await.unwrap();
     let history = bob.history("k").await.unwrap();
     let [dead, next] = &history.holds[..] else { panic!("{history:?}") };
@@ -90,21 +90,25 @@ async fn the_history_names_a_holder_that_died() {
     assert!(next.waited >= Some(Duration::from_secs(15)), "{next:?}");
     assert_eq!(history.clone().at(death).holds, std::slice::from_ref(dead));
     assert_eq!(history.clone().since(death + HOUR / 2).holds, std::slice::from_ref(next));
-    assert_eq!(bob.experience("k").await.unwrap().holds, 1, "a long hold counts for advice");
+    assert_eq!(
+        bob.experience("k").await.unwrap().holds,
+        1,
+        "a long hold should count towards the TTL recommendation"
+    );
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_loss_is_written_after_the_outage_and_a_break_stays() {
+async fn a_loss_is_recorded_after_an_outage_and_a_break_is_kept() {
     let fleet = Fleet::new();
-    let ((alice, way), (operator, _)) = (fleet.client("alice"), fleet.client("operator"));
+    let ((alice, chaos), (operator, _)) = (fleet.client("alice"), fleet.client("operator"));
     let guard = lock(&alice).await;
-    pass(Duration::from_secs(2)).await;
-    way.all(Fault::Fail);
+    elapse(Duration::from_secs(2)).await;
+    chaos.all(Fault::Fail);
     guard.lost().await;
     drop(guard);
-    pass(Duration::from_mins(1)).await;
-    way.heal();
-    pass(Duration::from_mins(1)).await;
+    elapse(Duration::from_mins(1)).await;
+    chaos.heal();
+    elapse(Duration::from_mins(1)).await;
     let (guard, key) = (lock(&alice).await, Key::new("k").unwrap());
     let holder = operator.store().inspect(&key).await.unwrap().holders.remove(0);
     assert!(operator.revoke(&key, &holder, "carol", "it hangs").await.unwrap());
@@ -122,18 +126,18 @@ async fn a_loss_is_written_after_the_outage_and_a_break_stays() {
 #[tokio::test(start_paused = true)]
 async fn a_hot_key_is_written_once_a_second_and_counted() {
     let fleet = Fleet::new();
-    let ((alice, way), began) = (fleet.client("alice"), clock::now());
+    let ((alice, chaos), began) = (fleet.client("alice"), clock::now());
     let task = async || {
         for _ in 0..500 {
             let _guard = lock(&alice).await;
-            pass(Duration::from_millis(2)).await;
+            elapse(Duration::from_millis(2)).await;
         }
     };
     futures::future::join_all([task(), task(), task(), task()]).await;
     let seconds = clock::now().since(began).as_secs();
     alice.close().await.unwrap();
-    // Two at the beginning, one at the end, and the ledger of the budget.
-    assert!(way.count(Call::Write) as u64 <= seconds + 4, "{:?}", way.count(Call::Write));
+    // Two writes at the start, one at the end, and one for the budget ledger.
+    assert!(chaos.count(Call::Write) as u64 <= seconds + 4, "{:?}", chaos.count(Call::Write));
     let history = fleet.reader().history("k").await.unwrap();
     assert_eq!(
         (history.holds.len(), history.left_out, history.left_out_is_exact),
@@ -147,14 +151,17 @@ async fn a_hot_key_is_written_once_a_second_and_counted() {
 async fn short_processes_share_one_write_a_second() {
     let (fleet, mut writes) = (Fleet::new(), 0);
     for number in 0..600 {
-        let (client, way) = fleet.client("short");
+        let (client, chaos) = fleet.client("short");
         lock(&client).await.release().await.unwrap();
         client.close().await.unwrap();
-        assert_eq!(way.count(Call::Read), 2, "the history, and the ledger of the budget");
+        assert_eq!(chaos.count(Call::Read), 2, "expected the history and the budget ledger");
         // The first client creates the ledger.
-        writes += way.count(Call::Write) - usize::from(number == 0);
-        assert!(number >= 100 || writes == number + 1, "a quiet key misses no hold");
-        pass(Duration::from_millis(50)).await;
+        writes += chaos.count(Call::Write) - usize::from(number == 0);
+        assert!(
+            number >= 100 || writes == number + 1,
+            "an uncontended key should record every hold"
+        );
+        elapse(Duration::from_millis(50)).await;
     }
     assert!((145..=151).contains(&writes), "{writes}");
     assert!(!fleet.reader().history("k").await.unwrap().left_out_is_exact);
@@ -164,10 +171,10 @@ async fn short_processes_share_one_write_a_second() {
 async fn readers_of_many_clients_are_all_written() {
     let fleet = Fleet::new();
     let read = async |number: u32| {
-        let (client, way) = fleet.client(&number.to_string());
-        way.once(Call::Write, Fault::DropReply);
+        let (client, chaos) = fleet.client(&number.to_string());
+        chaos.once(Call::Write, Fault::DropReply);
         let guard = client.rwlock("k").unwrap().reader().lock().await.unwrap();
-        pass(Duration::from_secs(5)).await;
+        elapse(Duration::from_secs(5)).await;
         guard.release().await.unwrap();
         client.close().await.unwrap();
     };
@@ -180,33 +187,33 @@ async fn readers_of_many_clients_are_all_written() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_grant_and_no_release_waits_for_the_history() {
+async fn locking_and_releasing_do_not_wait_for_the_history() {
     let fleet = Fleet::new();
     for (call, fault) in
         [(Call::Read, Fault::Freeze), (Call::Write, Fault::Freeze), (Call::Write, Fault::Fail)]
     {
-        let ((alice, way), began) = (fleet.client("alice"), clock::now());
-        way.always(call, fault);
+        let ((alice, chaos), began) = (fleet.client("alice"), clock::now());
+        chaos.always(call, fault);
         for _ in 0..3 {
             assert_eq!(lock(&alice).await.release().await.unwrap(), Released::Held);
         }
         assert_eq!(clock::now(), began);
         alice.close().await.unwrap();
-        assert!(way.count(call) > 0 && clock::now().since(began) < Duration::from_secs(3));
+        assert!(chaos.count(call) > 0 && clock::now().since(began) < Duration::from_secs(3));
     }
     assert_eq!(fleet.states().await, []);
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_end_of_a_client_writes_and_forget_deletes() {
+async fn closing_flushes_the_history_and_forget_deletes_it() {
     let fleet = Fleet::new();
     let (dropped, _) = fleet.client("dropped");
     for _ in 0..5 {
         drop(lock(&dropped).await);
-        pass(Duration::from_millis(1)).await;
+        elapse(Duration::from_millis(1)).await;
     }
     drop(dropped);
-    pass(Duration::from_millis(1)).await;
+    elapse(Duration::from_millis(1)).await;
     let (closed, _) = fleet.client("closed");
     let leader = closed.election("k").unwrap().campaign("old").await.unwrap();
     leader.proclaim("new").await.unwrap();
@@ -222,51 +229,58 @@ async fn the_end_of_a_client_writes_and_forget_deletes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_job_keeps_its_failures_deaths_and_missed_periods() {
+async fn a_job_records_failures_crashes_and_missed_periods() {
     use RunState::{Died, Failed, Missed, Running, Succeeded};
     let fleet = Fleet::new();
     let hourly =
         |client: &Client| client.job("k", Schedule::every(HOUR).unwrap()).unwrap().retry_failed(1);
-    // Twenty minutes after an hour.
-    pass(Duration::from_secs(4800 - fleet.now().await.as_secs() % 3600)).await;
+    // Advance to twenty minutes past the hour.
+    elapse(Duration::from_secs(4800 - fleet.now().await.as_secs() % 3600)).await;
     let (alice, _) = fleet.client("alice");
     turn(&hourly(&alice)).await.end(false, Some(3)).await.unwrap();
     assert_eq!(fleet.status().await.health(), JobHealth::Retrying);
     turn(&hourly(&alice)).await.succeed().await.unwrap();
-    pass(HOUR + HOUR / 15).await;
-    assert_eq!(fleet.status().await.health(), JobHealth::Fine, "it usually begins so late");
-    pass(HOUR / 15).await;
+    elapse(HOUR + HOUR / 15).await;
+    assert_eq!(
+        fleet.status().await.health(),
+        JobHealth::Fine,
+        "this start delay is normal for the job"
+    );
+    elapse(HOUR / 15).await;
     assert_eq!(fleet.status().await.health(), JobHealth::Overdue);
-    pass(HOUR * 3).await;
-    assert_eq!(strip(&fleet.status().await), [(Failed, 1), (Succeeded, 2), (Missed, 3)]);
-    // This runner keeps no history. The next one writes its run.
+    elapse(HOUR * 3).await;
+    assert_eq!(summarize(&fleet.status().await), [(Failed, 1), (Succeeded, 2), (Missed, 3)]);
+    // This runner does not record history, so the next one records its run.
     drop(turn(&hourly(&fleet.reader())).await);
-    pass(Duration::from_secs(1)).await;
+    elapse(Duration::from_secs(1)).await;
     let running = turn(&hourly(&alice)).await;
-    pass(HOUR / 4).await;
+    elapse(HOUR / 4).await;
     let job = fleet.status().await;
-    assert_eq!(strip(&job), [(Failed, 1), (Succeeded, 2), (Missed, 3), (Died, 1), (Running, 2)]);
+    assert_eq!(
+        summarize(&job),
+        [(Failed, 1), (Succeeded, 2), (Missed, 3), (Died, 1), (Running, 2)]
+    );
     assert_eq!((job.health(), job.runs[0].code), (JobHealth::Fine, Some(3)));
     assert_eq!(job.last_success, job.runs[1].ended);
     let then = alice.history("k").await.unwrap().at(job.runs[1].started + HOUR * 2);
     assert_eq!((then.kind, &then.runs[..]), (KeyKind::Job, &job.runs[2..3]));
-    pass(HOUR).await;
+    elapse(HOUR).await;
     assert_eq!(fleet.status().await.health(), JobHealth::TooLong);
     drop(running);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_version_is_too_long_only_beside_its_usual_time() {
+async fn a_versioned_run_is_too_long_relative_to_earlier_runs() {
     let fleet = Fleet::new();
     let (alice, _) = fleet.client("alice");
     for number in 0..60 {
         let job = alice.job("k", Schedule::version(&format!("v{number}")).unwrap()).unwrap();
         let running = turn(&job).await;
-        pass(Duration::from_secs(if number == 59 { 3621 } else { 20 })).await;
+        elapse(Duration::from_secs(if number == 59 { 3621 } else { 20 })).await;
         assert_eq!(fleet.status().await.is_too_long(), number == 59, "{number}");
         running.succeed().await.unwrap();
     }
-    pass(HOUR * 24).await;
+    elapse(HOUR * 24).await;
     let job = fleet.status().await;
     assert_eq!((job.health(), job.runs.len(), &*job.runs[0].period), (JobHealth::Fine, 50, "v10"));
 }

@@ -1,4 +1,4 @@
-//! The store in memory.
+//! The bench for the in-memory store.
 
 use std::process::Command;
 use std::sync::Arc;
@@ -17,12 +17,12 @@ impl Bench for MemoryBench {
         Arc::new(self.0.clone())
     }
 
-    /// The memory has no tools of its own, so an operator uses the store.
+    /// The in-memory store has no admin tool, so this revokes the holders through the store.
     fn sever<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, ()> {
         async move {
-            for holder in self.0.inspect(key).await.expect("answers").holders {
-                let claim = holder.claim.expect("a claim of ours");
-                self.0.revoke(key, &claim).await.expect("revokes");
+            for holder in self.0.inspect(key).await.expect("the request failed").holders {
+                let claim = holder.claim.expect("no claim id");
+                self.0.revoke(key, &claim).await.expect("failed to revoke");
             }
         }
         .boxed()

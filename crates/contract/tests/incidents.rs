@@ -1,4 +1,4 @@
-//! The incidents of a store, the reach of a history and its budget, with a simulated clock.
+//! Tests of incidents, history retention and the history budget, on a simulated clock.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use leasehold::store::{Provided, Record};
 use leasehold::{Claimed, Client, HoldState, IncidentKind, Incidents, Key, RunState, Schedule};
 use leasehold_torture::chaos::{Call, Fault};
 
-use crate::history::{Fleet, HOUR, lock, pass, turn};
+use crate::history::{Fleet, HOUR, elapse, lock, turn};
 
 const SECOND: Duration = Duration::from_secs(1);
 const DAY: Duration = Duration::from_hours(24);
@@ -19,41 +19,41 @@ async fn incidents(fleet: &Fleet) -> Incidents {
     fleet.reader().incidents().await.unwrap()
 }
 
-/// A process that holds a key for a time, and ends well.
+/// Simulates a process that holds a key for `time` and exits cleanly.
 async fn hold(fleet: &Fleet, key: &str, time: Duration) {
     let (client, _) = fleet.client("worker");
     let guard = client.mutex(key).unwrap().lock().await.unwrap();
-    pass(time).await;
+    elapse(time).await;
     guard.release().await.unwrap();
     client.close().await.unwrap();
 }
 
-/// A process with a TTL of two seconds that dies while it holds a key.
+/// Simulates a process with a two-second TTL that crashes while it holds a key.
 async fn die(fleet: &Fleet, key: &str, after: Duration) {
-    let (builder, way) = fleet.builder("doomed");
+    let (builder, chaos) = fleet.builder("doomed");
     let guard = builder.ttl(2 * SECOND).build().unwrap().mutex(key).unwrap().lock().await.unwrap();
-    pass(after).await;
-    way.all(Fault::Freeze);
+    elapse(after).await;
+    chaos.all(Fault::Freeze);
     drop(guard);
 }
 
 async fn fail(client: &Client, key: &str, version: u32) {
     let job = client.job(key, Schedule::version(&version.to_string()).unwrap()).unwrap();
     turn(&job).await.end(false, Some(3)).await.unwrap();
-    pass(2 * SECOND).await;
+    elapse(2 * SECOND).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_dead_holder_is_named_only_until_its_lease_lapsed() {
+async fn a_dead_holder_is_named_only_until_its_lease_expires() {
     let fleet = Fleet::new();
-    let (builder, way) = fleet.builder("runner");
+    let (builder, chaos) = fleet.builder("runner");
     let client = builder.ttl(2 * SECOND).build().unwrap();
     let run = turn(&client.job("k", Schedule::version("v1").unwrap()).unwrap()).await;
-    pass(10 * SECOND).await;
-    way.all(Fault::Freeze);
+    elapse(10 * SECOND).await;
+    chaos.all(Fault::Freeze);
     drop((run, client));
     let death = fleet.now().await;
-    pass(3 * HOUR).await;
+    elapse(3 * HOUR).await;
     let history = fleet.reader().history("k").await.unwrap();
     let [then, later] = [death, death + HOUR].map(|time| history.clone().at(time));
     assert_eq!((then.holds[0].state, then.runs[0].state), (HoldState::Died, RunState::Died));
@@ -70,15 +70,15 @@ async fn a_detached_hold_lasts_until_its_last_renewal() {
     let process = || fleet.builder("script").0.ttl(20 * SECOND).detached(true).build().unwrap();
     let first = process();
     let claimed = first.try_claim(&first.mutex("k").unwrap()).await.unwrap();
-    let Claimed::Held(grant, _) = claimed else { panic!("the key is free") };
+    let Claimed::Held(grant, _) = claimed else { panic!("the key should be free") };
     first.flush_history().await;
     let renewer = process();
     for _ in 0..360 {
-        pass(10 * SECOND).await;
+        elapse(10 * SECOND).await;
         assert!(renewer.renew(&grant).await.unwrap().is_some());
     }
     let last = fleet.now().await;
-    pass(2 * HOUR).await;
+    elapse(2 * HOUR).await;
     assert_eq!(kinds(&incidents(&fleet).await), [("k", IncidentKind::Died)]);
     // The script wakes up too late.
     assert!(renewer.renew(&grant).await.unwrap().is_none());
@@ -89,7 +89,7 @@ async fn a_detached_hold_lasts_until_its_last_renewal() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_death_outlasts_many_other_keys_and_later_holds() {
+async fn a_crash_is_retained_despite_many_later_holds() {
     let fleet = Fleet::new();
     die(&fleet, "order/0", 5 * SECOND).await;
     die(&fleet, "busy", SECOND / 2).await;
@@ -101,49 +101,53 @@ async fn a_death_outlasts_many_other_keys_and_later_holds() {
             hold(&fleet, "busy", Duration::ZERO).await;
         }
     }
-    let (builder, way) = fleet.builder("reader");
+    let (builder, chaos) = fleet.builder("reader");
     let found = builder.history(false).build().unwrap().incidents().await.unwrap();
     let mut dead = kinds(&found);
     dead.sort_unstable();
     assert_eq!(dead, [("busy", IncidentKind::Died), ("order/0", IncidentKind::Died)]);
     assert!(found.complete_since() + HOUR / 2 < found.now, "{found:?}");
-    assert!(way.count(Call::Read) < 60 && way.count(Call::Keys) == 0, "{}", way.count(Call::Read));
+    assert!(
+        chaos.count(Call::Read) < 60 && chaos.count(Call::Keys) == 0,
+        "{}",
+        chaos.count(Call::Read)
+    );
 }
 
 #[tokio::test(start_paused = true)]
-async fn too_many_holds_to_watch_are_a_gap() {
+async fn too_many_holds_to_track_are_reported_as_a_gap() {
     let fleet = Fleet::new();
     let (client, _) = fleet.client("many");
     hold(&fleet, "first", Duration::ZERO).await;
-    pass(SECOND).await;
+    elapse(SECOND).await;
     let (since, mut guards) = (fleet.now().await, Vec::new());
     for number in 0..400 {
         guards.push(client.mutex(format!("{number:0200}")).unwrap().lock().await.unwrap());
     }
-    pass(10 * SECOND).await;
+    elapse(10 * SECOND).await;
     let gaps = incidents(&fleet).await.since(since).gaps();
     assert!(matches!(gaps[..], [gap] if gap.contains("too many holds")), "{gaps:?}");
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_release_that_is_written_late_is_no_death() {
+async fn a_release_that_is_recorded_late_is_not_a_crash() {
     let fleet = Fleet::new();
-    let (slow, way) = fleet.client("slow");
+    let (slow, chaos) = fleet.client("slow");
     let guard = lock(&slow).await;
-    pass(5 * SECOND).await;
-    way.always(Call::Write, Fault::Fail);
+    elapse(5 * SECOND).await;
+    chaos.always(Call::Write, Fault::Fail);
     guard.release().await.unwrap();
     for number in 0..150 {
         hold(&fleet, &format!("order/{number}"), 2 * SECOND).await;
     }
     assert_eq!(kinds(&incidents(&fleet).await), [("k", IncidentKind::Died)]);
-    way.heal();
-    pass(60 * SECOND).await;
+    chaos.heal();
+    elapse(60 * SECOND).await;
     assert_eq!(kinds(&incidents(&fleet).await), []);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_job_that_fails_all_night_hides_no_other_key() {
+async fn a_job_that_keeps_failing_does_not_hide_other_keys() {
     let fleet = Fleet::new();
     assert!(incidents(&fleet).await.gaps().iter().any(|gap| gap.contains("no client")));
     let (client, _) = fleet.client("runner");
@@ -157,7 +161,7 @@ async fn a_job_that_fails_all_night_hides_no_other_key() {
     assert_eq!(found.list.iter().map(|it| 1 + it.earlier).sum::<u64>(), 301);
     assert!(found.list.len() < 200 && found.since(since).gaps().is_empty());
 
-    // The last 50 runs reach back 100 seconds.
+    // The last 50 runs cover 100 seconds.
     let history = client.history("often").await.unwrap();
     let recent = history.now.saturating_sub(60 * SECOND);
     assert_eq!([since, recent].map(|time| history.clone().since(time).is_complete), [false, true]);
@@ -173,7 +177,7 @@ async fn a_job_that_fails_all_night_hides_no_other_key() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_reason_is_written_without_a_history_and_once() {
+async fn a_break_reason_is_recorded_once_with_history_off() {
     let fleet = Fleet::new();
     let ((alice, _), key) = (fleet.client("alice"), Key::new("k").unwrap());
     let (guard, operator) = (lock(&alice).await, fleet.reader());
@@ -192,7 +196,7 @@ async fn a_reason_is_written_without_a_history_and_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_keys_of_orders_yield_first_and_the_budget_holds() {
+async fn one_off_keys_are_dropped_first_to_meet_the_budget() {
     const BUDGET: usize = 256 << 10;
     let fleet = Fleet::new();
     let reader = fleet.reader();
@@ -215,7 +219,7 @@ async fn the_keys_of_orders_yield_first_and_the_budget_holds() {
         !reader.history("order/1999").await.unwrap().at(since.saturating_sub(SECOND)).is_complete
     );
     die(&fleet, "late", 5 * SECOND).await;
-    pass(10 * SECOND).await;
+    elapse(10 * SECOND).await;
     let found = incidents(&fleet).await.since(since);
     assert_eq!((kinds(&found), found.gaps()), (vec![("late", IncidentKind::Died)], vec![]));
 
@@ -230,25 +234,25 @@ async fn the_keys_of_orders_yield_first_and_the_budget_holds() {
     assert!(found.gaps().iter().any(|gap| gap.contains("the history was full")), "{found:?}");
 
     client.close().await.unwrap();
-    pass(31 * DAY).await;
+    elapse(31 * DAY).await;
     hold(&fleet, "again", Duration::ZERO).await;
     assert_eq!(reader.history("again").await.unwrap().holds.len(), 1);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_hold_that_ends_well_reads_nothing_at_its_end() {
+async fn a_normal_release_needs_no_read() {
     let fleet = Fleet::new();
-    // Each fourth key is in the sample of the ledger.
+    // The ledger samples every fourth key.
     fleet.reader().set_history_budget(256 << 10).await.unwrap();
     for (number, millis) in (0..200).zip([1, 500, 2500].into_iter().cycle()) {
-        let (client, way) = fleet.client("run");
+        let (client, chaos) = fleet.client("run");
         let guard = client.mutex(format!("order/{number}")).unwrap().lock().await.unwrap();
-        pass(Duration::from_millis(millis)).await;
-        let [reads, writes] = [Call::Read, Call::Write].map(|call| way.count(call));
+        elapse(Duration::from_millis(millis)).await;
+        let [reads, writes] = [Call::Read, Call::Write].map(|call| chaos.count(call));
         guard.release().await.unwrap();
         client.close().await.unwrap();
-        // So the history and the ledger are written at once, beside the release.
-        assert_eq!(way.count(Call::Read), reads, "{number}");
-        assert!((1..=2).contains(&(way.count(Call::Write) - writes)), "{number}");
+        // The history and the ledger are written concurrently with the release.
+        assert_eq!(chaos.count(Call::Read), reads, "{number}");
+        assert!((1..=2).contains(&(chaos.count(Call::Write) - writes)), "{number}");
     }
 }

@@ -1,4 +1,4 @@
-//! Runs the suite on the store in memory, and tests the client with faults of its store.
+//! Runs the suite on the in-memory store, and tests the client against injected store faults.
 
 mod clients;
 mod contention;

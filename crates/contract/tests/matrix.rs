@@ -1,4 +1,4 @@
-//! The list of the suite has every case, and a case for every safety rule.
+//! Checks that the suite lists every case, and has a case for every safety rule.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,11 +8,11 @@ fn here() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// All files below a folder.
+/// Returns all files under a directory, recursively.
 fn files(folder: &Path) -> Vec<PathBuf> {
     fs::read_dir(folder)
-        .expect("a folder")
-        .map(|entry| entry.expect("an entry").path())
+        .expect("failed to read the directory")
+        .map(|entry| entry.expect("failed to read the entry").path())
         .flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] })
         .collect()
 }
@@ -22,17 +22,17 @@ fn text(path: &Path) -> String {
 }
 
 #[test]
-fn every_case_that_is_written_is_listed() {
+fn every_case_function_is_listed() {
     let folder = here().join("src/cases");
     let listed: BTreeSet<&str> = leasehold_contract::CASES.iter().map(|case| case.name).collect();
     assert_eq!(listed.len(), leasehold_contract::CASES.len(), "a name is listed twice");
     let mut written = BTreeSet::new();
     for file in files(&folder) {
         let code = text(&file);
-        // A case is a function that takes only a bench and that the list can name.
+        // A case is a crate-visible function whose only parameter is a bench.
         for part in code.split("pub(crate) async fn ").skip(1) {
-            let (name, rest) = part.split_once('(').expect("a signature");
-            let arguments = rest.split_once(')').expect("a signature").0;
+            let (name, rest) = part.split_once('(').expect("malformed signature");
+            let arguments = rest.split_once(')').expect("malformed signature").0;
             if arguments.trim().trim_end_matches(',') == "bench: &dyn Bench" {
                 written.insert(name.to_owned());
             }
@@ -57,11 +57,11 @@ fn every_safety_rule_has_a_case_that_names_it() {
     }
 }
 
-/// The setups that run only the essential cases would otherwise run more than the others.
+/// Otherwise, setups that run only the essential cases would run cases that the others skip.
 #[test]
 fn every_essential_case_runs_on_every_store() {
     let of_stores: BTreeSet<&str> = leasehold_contract::store_cases().collect();
     for case in leasehold_contract::essential_cases() {
-        assert!(of_stores.contains(case), "take {case} out of client-cases.txt");
+        assert!(of_stores.contains(case), "remove {case} from client-cases.txt");
     }
 }

@@ -1,4 +1,4 @@
-//! The health of jobs, their list and their pauses, in memory and with a simulated clock.
+//! Tests of job health, the job list and job pauses, on the in-memory store with a simulated clock.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ pub(crate) const MINUTE: Duration = Duration::from_mins(1);
 pub(crate) const HOUR: Duration = Duration::from_hours(1);
 pub(crate) const DAY: Duration = Duration::from_hours(24);
 
-pub(crate) async fn pass(time: Duration) {
+pub(crate) async fn elapse(time: Duration) {
     // A sleep would stop at each tick of the session, and take seconds for a day.
     let end = tokio::time::Instant::now() + time;
     loop {
@@ -31,15 +31,15 @@ pub(crate) async fn pass(time: Duration) {
     }
 }
 
-/// A client of a new store, three hours after midnight in UTC.
+/// Returns a client of a new store, at 03:00 UTC.
 pub(crate) async fn start() -> (Client, Chaos) {
     clock::simulate();
-    let way = Chaos::new(Arc::new(Memory::new()));
-    let builder = Client::builder().shared_store(Arc::new(way.clone()));
+    let chaos = Chaos::new(Arc::new(Memory::new()));
+    let builder = Client::builder().shared_store(Arc::new(chaos.clone()));
     let client = builder.ttl(DAY).history(true).build().unwrap();
     let now = client.history("other").await.unwrap().now;
-    pass(Duration::from_secs(27 * 3600 - now.as_secs() % 86_400)).await;
-    (client, way)
+    elapse(Duration::from_secs(27 * 3600 - now.as_secs() % 86_400)).await;
+    (client, chaos)
 }
 
 pub(crate) fn every(client: &Client, period: Duration) -> Job {
@@ -66,7 +66,7 @@ pub(crate) async fn status(client: &Client) -> JobStatus {
 }
 
 pub(crate) async fn health_after(client: &Client, time: Duration) -> JobHealth {
-    pass(time).await;
+    elapse(time).await;
     status(client).await.health()
 }
 
@@ -86,21 +86,25 @@ async fn write(client: &Client, key: &str, value: &Value) {
     assert!(store.write(&key, Provided::Unchanged(version), &record).await.unwrap());
 }
 
-/// A key of 400 bytes. About 35 of them fill a record.
+/// Returns a 400-byte key. About 35 of them fill a record.
 fn long_key(number: usize) -> String {
     format!("{number:0400}")
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_job_that_is_ended_each_night_has_failed() {
+async fn a_job_that_is_interrupted_each_night_has_failed() {
     let (client, _) = start().await;
     let job = every(&client, DAY);
     turn(&job).await.give_up().await.unwrap();
     assert_eq!(health_after(&client, MINUTE).await, Retrying);
     assert_eq!(health_after(&client, 5 * MINUTE).await, Failed);
-    pass(DAY).await;
+    elapse(DAY).await;
     let running = turn(&job).await;
-    assert_eq!(health_after(&client, MINUTE).await, Failed, "only a success ends the alarm");
+    assert_eq!(
+        health_after(&client, MINUTE).await,
+        Failed,
+        "only a success should clear the alarm"
+    );
     running.give_up().await.unwrap();
     assert_eq!(health_after(&client, MINUTE).await, Failed);
     succeed(&job).await;
@@ -108,7 +112,7 @@ async fn a_job_that_is_ended_each_night_has_failed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_run_that_is_restarted_for_ever_has_failed() {
+async fn a_run_that_keeps_being_restarted_has_failed() {
     let (client, _) = start().await;
     for number in 1..=5 {
         let running = turn(&version(&client, "k", "v1")).await;
@@ -118,23 +122,23 @@ async fn a_run_that_is_restarted_for_ever_has_failed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_job_has_not_failed_between_its_tries() {
+async fn a_job_has_not_failed_between_retries() {
     let (client, _) = start().await;
     let job = every(&client, DAY).retry_failed(1);
     turn(&job).await.fail().await.unwrap();
     assert_eq!(client.job_list("").await.unwrap().verdict(), JobVerdict::Ok);
     assert_eq!(health_after(&client, MINUTE).await, Retrying);
     turn(&job).await.fail().await.unwrap();
-    assert_eq!(health_after(&client, Duration::ZERO).await, Failed, "no try is left");
-    pass(DAY).await;
+    assert_eq!(health_after(&client, Duration::ZERO).await, Failed, "no retries are left");
+    elapse(DAY).await;
     succeed(&job).await;
-    pass(DAY).await;
+    elapse(DAY).await;
     turn(&job).await.fail().await.unwrap();
-    assert_eq!(health_after(&client, 6 * MINUTE).await, Failed, "nobody has tried again");
+    assert_eq!(health_after(&client, 6 * MINUTE).await, Failed, "no retry has started");
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_changed_schedule_raises_no_alarm_by_the_old_one() {
+async fn a_replaced_schedule_raises_no_alarm() {
     let (client, _) = start().await;
     succeed(&every(&client, HOUR)).await;
     let daily = every(&client, DAY);
@@ -142,19 +146,19 @@ async fn a_changed_schedule_raises_no_alarm_by_the_old_one() {
     assert_eq!((health_after(&client, DAY).await, missed(&client).await), (Fine, 0));
     succeed(&daily).await;
     // Here the first call with the new schedule begins a run.
-    pass(DAY + 2 * HOUR).await;
+    elapse(DAY + 2 * HOUR).await;
     succeed(&every(&client, MINUTE)).await;
     assert_eq!(missed(&client).await, 0);
     assert_eq!((health_after(&client, 3 * MINUTE).await, missed(&client).await), (Overdue, 2));
 }
 
 #[tokio::test(start_paused = true)]
-async fn schedules_that_change_in_turns_hide_no_missed_run() {
+async fn alternating_schedules_do_not_hide_a_missed_run() {
     let (client, _) = start().await;
     succeed(&every(&client, HOUR)).await;
-    pass(DAY / 2).await;
+    elapse(DAY / 2).await;
     for period in [DAY, DAY / 2, DAY] {
-        pass(DAY / 2).await;
+        elapse(DAY / 2).await;
         let job = every(&client, period).no_later_than(MINUTE);
         assert!(matches!(job.begin().await.unwrap(), Begin::Missed));
     }
@@ -171,7 +175,7 @@ async fn a_job_that_is_always_missed_is_overdue() {
     succeed(&version(&client, "other", "v1")).await;
     assert_eq!(verdict().await, JobVerdict::Ok, "the job may be younger than its period");
     for periods in 1..=2 {
-        pass(DAY).await;
+        elapse(DAY).await;
         assert!(matches!(job.begin().await.unwrap(), Begin::Missed));
         assert_eq!((status(&client).await.health(), missed(&client).await), (Overdue, periods));
     }
@@ -187,14 +191,14 @@ async fn a_job_that_is_always_missed_is_overdue() {
 #[tokio::test(start_paused = true)]
 async fn a_missed_start_does_not_overwrite_the_first_run() {
     let (client, _) = start().await;
-    let way = Chaos::new(Arc::clone(client.store()));
-    let other = Client::builder().shared_store(Arc::new(way.clone())).build().unwrap();
-    way.once(Call::Write, Fault::HoldRequest);
+    let chaos = Chaos::new(Arc::clone(client.store()));
+    let other = Client::builder().shared_store(Arc::new(chaos.clone())).build().unwrap();
+    chaos.once(Call::Write, Fault::HoldRequest);
     let late = every(&other, DAY).no_later_than(MINUTE);
     let asking = tokio::spawn(async move { late.look().await.map(drop) });
-    way.arrived(Call::Write, 1).await;
+    chaos.arrived(Call::Write, 1).await;
     succeed(&every(&client, DAY)).await;
-    way.let_go();
+    chaos.let_go();
     asking.await.unwrap().unwrap();
     assert!(matches!(every(&client, DAY).begin().await.unwrap(), Begin::Ran(_)));
 }
@@ -212,10 +216,10 @@ async fn a_job_is_not_overdue_while_it_may_not_run() {
 
 #[tokio::test(start_paused = true)]
 async fn a_daily_job_may_come_an_hour_later_in_autumn() {
-    // In the second case, the later trigger is in the period after the next one.
+    // In the second case, the later trigger falls in the period after next.
     for later in [Duration::ZERO, 20 * HOUR + 30 * MINUTE] {
         let (client, _) = start().await;
-        pass(later).await;
+        elapse(later).await;
         succeed(&every(&client, DAY)).await;
         assert_eq!(health_after(&client, DAY + HOUR + MINUTE).await, Fine);
         assert_eq!(health_after(&client, 5 * MINUTE).await, Overdue);
@@ -231,7 +235,7 @@ async fn a_job_that_catches_up_has_its_whole_period() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_owner_says_when_a_run_is_too_long() {
+async fn too_long_after_sets_when_a_run_is_too_long() {
     let (client, _) = start().await;
     for name in ["v1", "v2", "v3"] {
         succeed(&version(&client, "k", name)).await;
@@ -252,7 +256,11 @@ async fn the_owner_says_when_a_run_is_too_long() {
 async fn a_paused_job_does_not_run_and_raises_no_alarm() {
     let (client, _) = start().await;
     let pause = async |end| client.pause_job("k", "carol", "it moves", end).await;
-    assert_eq!(pause(PauseEnd::Never).await.unwrap_err().kind(), ErrorKind::Invalid, "no job");
+    assert_eq!(
+        pause(PauseEnd::Never).await.unwrap_err().kind(),
+        ErrorKind::Invalid,
+        "the job does not exist"
+    );
     let job = every(&client, HOUR);
     let running = turn(&job).await;
     assert_eq!(pause(PauseEnd::At(DAY)).await.unwrap_err().kind(), ErrorKind::Invalid);
@@ -263,7 +271,7 @@ async fn a_paused_job_does_not_run_and_raises_no_alarm() {
         (Paused, 0)
     );
     assert!(matches!(job.begin().await.unwrap(), Begin::Paused(it) if it.reason == "it moves"));
-    // This runner had looked before the pause.
+    // This runner checked the job before it was paused.
     let guard = job.lock().lock().await.unwrap();
     assert!(matches!(job.take_turn(guard).await.unwrap(), Begin::Paused(_)));
 
@@ -271,10 +279,10 @@ async fn a_paused_job_does_not_run_and_raises_no_alarm() {
     assert_eq!(client.resume_job("k").await.unwrap(), None);
     assert_eq!(health_after(&client, 30 * MINUTE).await, Fine);
     assert_eq!(health_after(&client, 6 * MINUTE).await, Overdue);
-    pass(2 * HOUR).await;
+    elapse(2 * HOUR).await;
     pause(PauseEnd::After(5 * HOUR)).await.unwrap();
     assert_eq!((health_after(&client, 4 * HOUR).await, missed(&client).await), (Paused, 2));
-    pass(HOUR).await;
+    elapse(HOUR).await;
     turn(&job).await.fail().await.unwrap();
     assert_eq!((health_after(&client, MINUTE).await, missed(&client).await), (Failed, 2));
     pause(PauseEnd::Never).await.unwrap();
@@ -298,14 +306,14 @@ async fn a_job_is_listed_after_the_first_record_is_full() {
     assert_eq!((list.found.len(), list.is_complete()), (141, true));
     assert_eq!(list.verdict(), JobVerdict::Critical);
     let first = read(&client, "leasehold:jobs").await;
-    assert!(first["keys"].as_array().unwrap().len() > 30, "the releases read this record");
-    assert!(first.to_string().len() < 15_000, "and they need room in it");
+    assert!(first["keys"].as_array().unwrap().len() > 30, "released versions read this record");
+    assert!(first.to_string().len() < 15_000, "released versions need room in this record");
     client.forget(&*late).await.unwrap();
     assert_eq!(client.job_list("").await.unwrap().verdict(), JobVerdict::Ok);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_list_that_a_release_has_filled_gets_room_again() {
+async fn a_list_filled_by_an_older_version_accepts_new_jobs() {
     let (client, _) = start().await;
     let keys: Vec<_> = (0..40).map(long_key).collect();
     let done = json!({
@@ -338,12 +346,15 @@ async fn a_list_past_its_limit_says_that_it_is_incomplete() {
     succeed(&version(&client, &key, "v1")).await;
     let gaps = client.job_list("k").await.unwrap().gaps;
     assert!(matches!(&gaps[..], [gap] if gap.reason.contains("was full")), "{gaps:?}");
-    pass(9 * DAY).await;
-    assert!(client.job_list("k").await.unwrap().is_complete(), "it would have left by now");
+    elapse(9 * DAY).await;
+    assert!(
+        client.job_list("k").await.unwrap().is_complete(),
+        "the omitted job should have expired"
+    );
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_job_that_cannot_be_read_is_not_fine() {
+async fn an_unreadable_job_is_not_healthy() {
     let (client, _) = start().await;
     for key in ["fine", "newer", "lost"] {
         succeed(&version(&client, key, "v1")).await;
@@ -372,9 +383,9 @@ async fn a_one_off_job_leaves_the_list_and_stays_done() {
         let jobs = client.jobs("").await.unwrap();
         jobs.iter().map(|(key, _)| key.as_str()).collect::<Vec<_>>().join(" ")
     };
-    pass(6 * DAY).await;
+    elapse(6 * DAY).await;
     assert_eq!(keys().await, "bad file schema");
-    pass(2 * DAY).await;
+    elapse(2 * DAY).await;
     assert_eq!(keys().await, "bad schema");
     succeed(&version(&client, "new", "v1")).await;
     assert_eq!(read(&client, "leasehold:jobs").await["keys"], json!(["bad", "new", "schema"]));
@@ -384,61 +395,61 @@ async fn a_one_off_job_leaves_the_list_and_stays_done() {
 }
 
 /// Starts a run, and calls `disturb` after its record is written and before its job is listed.
-async fn turn_before_listing(job: &Job, way: &Chaos, disturb: impl FnOnce()) -> leasehold::Turn {
-    let writes = way.count(Call::Write);
-    way.once(Call::Write, Fault::HoldReply);
+async fn turn_before_listing(job: &Job, chaos: &Chaos, disturb: impl FnOnce()) -> leasehold::Turn {
+    let writes = chaos.count(Call::Write);
+    chaos.once(Call::Write, Fault::HoldReply);
     let disturbing = async {
-        way.arrived(Call::Write, writes + 1).await;
+        chaos.arrived(Call::Write, writes + 1).await;
         disturb();
-        way.let_go();
+        chaos.let_go();
     };
     tokio::join!(Box::pin(turn(job)), disturbing).0
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_job_that_returns_while_it_is_dropped_stays_listed() {
+async fn a_job_that_runs_while_being_delisted_stays_listed() {
     let (client, _) = start().await;
     succeed(&version(&client, "k", "v1")).await;
-    pass(8 * DAY).await;
-    let way = Chaos::new(Arc::clone(client.store()));
+    elapse(8 * DAY).await;
+    let chaos = Chaos::new(Arc::clone(client.store()));
     let other =
-        Client::builder().shared_store(Arc::new(way.clone())).history(false).build().unwrap();
-    // The other client has found that the job has left, and its write of the list is on its way.
-    let hold_it = || way.once(Call::Write, Fault::HoldRequest);
-    let running = turn_before_listing(&version(&other, "new", "v1"), &way, hold_it).await;
-    way.arrived(Call::Write, 2).await;
+        Client::builder().shared_store(Arc::new(chaos.clone())).history(false).build().unwrap();
+    // The other client has found that the job expired, and its write to the list is in flight.
+    let delay_write = || chaos.once(Call::Write, Fault::HoldRequest);
+    let running = turn_before_listing(&version(&other, "new", "v1"), &chaos, delay_write).await;
+    chaos.arrived(Call::Write, 2).await;
     turn(&version(&client, "k", "v2")).await.fail().await.unwrap();
-    way.let_go();
+    chaos.let_go();
     running.succeed().await.unwrap();
     assert_eq!(client.jobs("").await.unwrap().len(), 2);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_job_is_listed_after_trouble_with_the_list() {
-    let (client, way) = start().await;
-    let fail_reads = || way.always(Call::Read, Fault::Fail);
-    let running = turn_before_listing(&version(&client, "k", "v1"), &way, fail_reads).await;
-    pass(MINUTE).await;
-    way.heal();
-    pass(MINUTE).await;
+async fn listing_a_job_is_retried_after_store_errors() {
+    let (client, chaos) = start().await;
+    let fail_reads = || chaos.always(Call::Read, Fault::Fail);
+    let running = turn_before_listing(&version(&client, "k", "v1"), &chaos, fail_reads).await;
+    elapse(MINUTE).await;
+    chaos.heal();
+    elapse(MINUTE).await;
     running.fail().await.unwrap();
     assert_eq!(health_after(&client, MINUTE).await, Failed);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_program_can_wait_for_a_slow_list() {
-    let (client, way) = start().await;
-    let fail_reads = || way.always(Call::Read, Fault::Fail);
-    let running = turn_before_listing(&version(&client, "k", "v1"), &way, fail_reads).await;
+    let (client, chaos) = start().await;
+    let fail_reads = || chaos.always(Call::Read, Fault::Fail);
+    let running = turn_before_listing(&version(&client, "k", "v1"), &chaos, fail_reads).await;
     let flushing = async {
         running.succeed().await.unwrap();
         client.flush_job_list().await;
         client.jobs("").await.unwrap().len()
     };
     let healing = async {
-        // sleep: the clock is simulated, and the end of a run does not wait as long.
+        // sleep: the clock is simulated, and this is longer than the end of a run waits.
         tokio::time::sleep(Duration::from_secs(4)).await;
-        way.heal();
+        chaos.heal();
     };
     assert_eq!(tokio::join!(flushing, healing).0, 1);
 }
@@ -447,29 +458,37 @@ async fn a_program_can_wait_for_a_slow_list() {
 async fn with_alarm_after_only_the_time_without_success_counts() {
     let (client, _) = start().await;
     let job = every(&client, HOUR).alarm_after(3 * HOUR);
-    // The time counts from the first run, and then from the last success.
+    // The time is measured from the first run, and later from the last success.
     for _ in 0..2 {
         for _ in 0..3 {
             turn(&job).await.fail().await.unwrap();
             assert_eq!(health_after(&client, MINUTE * 59).await, Retrying);
-            pass(MINUTE).await;
+            elapse(MINUTE).await;
         }
         assert_eq!(health_after(&client, MINUTE).await, Failed);
         succeed(&job).await;
-        pass(HOUR).await;
+        elapse(HOUR).await;
         succeed(&every(&client, MINUTE).alarm_after(4 * HOUR)).await;
-        assert_eq!(health_after(&client, 3 * HOUR).await, Fine, "missed periods are no alarm");
+        assert_eq!(
+            health_after(&client, 3 * HOUR).await,
+            Fine,
+            "missed periods should not raise an alarm"
+        );
         let hanging = turn(&job).await;
-        assert_eq!(health_after(&client, MINUTE).await, Overdue, "also while a run hangs");
+        assert_eq!(
+            health_after(&client, MINUTE).await,
+            Overdue,
+            "a hanging run should not suppress the alarm"
+        );
         hanging.succeed().await.unwrap();
         client.pause_job("k", "carol", "it moves", PauseEnd::After(DAY)).await.unwrap();
-        assert_eq!(health_after(&client, DAY + MINUTE).await, Fine, "a pause does not count");
+        assert_eq!(health_after(&client, DAY + MINUTE).await, Fine, "a pause should not count");
         client.forget("k").await.unwrap();
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_version_that_came_too_soon_is_not_fine() {
+async fn a_version_that_came_too_soon_is_not_healthy() {
     let (client, _) = start().await;
     succeed(&version(&client, "k", "v1")).await;
     let next = version(&client, "k", "v2").at_least(HOUR);
@@ -482,23 +501,24 @@ async fn a_version_that_came_too_soon_is_not_fine() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_sentence_says_why_a_job_has_its_health() {
+async fn the_health_reason_explains_each_state() {
     let (client, _) = start().await;
     let job = every(&client, DAY).retry_failed(1);
-    let says = async |time, part: &str| {
-        pass(time).await;
-        let said = status(&client).await.health_reason();
-        assert!(said.contains(part), "{said}");
+    let assert_reason = async |time, part: &str| {
+        elapse(time).await;
+        let reason = status(&client).await.health_reason();
+        assert!(reason.contains(part), "{reason}");
     };
     let running = turn(&job).await;
-    says(HOUR / 2, "A run started 30m ago; the alarm fires in 23h.").await;
+    assert_reason(HOUR / 2, "A run started 30m ago; the alarm fires in 23h.").await;
     running.fail().await.unwrap();
-    says(2 * MINUTE, "failed 2m ago; the alarm fires unless a retry starts").await;
-    says(4 * MINUTE, "failed 6m ago, and no retry started within five minutes").await;
+    assert_reason(2 * MINUTE, "failed 2m ago; the alarm fires unless a retry starts").await;
+    assert_reason(4 * MINUTE, "failed 6m ago, and no retry started within five minutes").await;
     turn(&job).await.fail().await.unwrap();
-    says(2 * MINUTE, "and there are no retries left.").await;
-    pass(DAY).await;
+    assert_reason(2 * MINUTE, "and there are no retries left.").await;
+    elapse(DAY).await;
     succeed(&job).await;
-    says(2 * HOUR, "succeeded 2h ago; the alarm fires in 23h unless the next run starts.").await;
-    says(DAY, "No run has started since the job became due 5h ago").await;
+    assert_reason(2 * HOUR, "succeeded 2h ago; the alarm fires in 23h unless the next run starts.")
+        .await;
+    assert_reason(DAY, "No run has started since the job became due 5h ago").await;
 }

@@ -8,7 +8,7 @@ use leasehold::{
 };
 use leasehold_torture::chaos::{Call, Fault};
 
-use crate::monitoring::{DAY, HOUR, MINUTE, every, pass, start, status, succeed, turn, version};
+use crate::monitoring::{DAY, HOUR, MINUTE, elapse, every, start, status, succeed, turn, version};
 
 async fn fail(job: &Job) {
     turn(job).await.fail().await.unwrap();
@@ -36,7 +36,7 @@ async fn a_retry_runs_a_failed_period_and_keeps_its_history() {
     let (client, _) = start().await;
     let job = every(&client, DAY).no_later_than(4 * HOUR);
     fail(&job).await;
-    pass(6 * HOUR).await;
+    elapse(6 * HOUR).await;
     assert!(has_failed(&job).await);
     retry(&client, None).await.unwrap();
     let waiting = status(&client).await;
@@ -82,7 +82,7 @@ async fn a_late_retry_does_not_undo_a_success() {
     let (client, chaos) = start().await;
     let job = version(&client, "k", "v1");
     fail(&job).await;
-    pass(MINUTE).await;
+    elapse(MINUTE).await;
     let writes = chaos.count(Call::Write);
     chaos.once(Call::Write, Fault::HoldRequest);
     let overtake = async {
@@ -137,11 +137,11 @@ async fn a_retry_lifts_no_pause_and_revives_no_period() {
     client.pause_job("k", "carol", "audit", PauseEnd::Never).await.unwrap();
     assert!(retry(&client, None).await.unwrap().contains("resumed"));
     assert!(matches!(job.begin().await.unwrap(), Begin::Paused(_)));
-    pass(HOUR).await;
+    elapse(HOUR).await;
     assert!(retry(&client, None).await.unwrap_err().contains("is over"));
     client.resume_job("k").await.unwrap();
     succeed(&job).await;
-    pass(HOUR).await;
+    elapse(HOUR).await;
     assert!(retry(&client, None).await.unwrap_err().contains("--catch-up"), "it may be missed");
     fail(&job).await;
     client.freeze("k", "dave", "sale", HOUR).await.unwrap();
@@ -153,17 +153,17 @@ async fn expired_pauses_and_freezes_explain_skipped_periods() {
     let (client, _) = start().await;
     let job = every(&client, HOUR);
     succeed(&job).await;
-    pass(10 * MINUTE).await;
+    elapse(10 * MINUTE).await;
     client.pause_job("k", "carol", "audit", PauseEnd::After(3 * HOUR)).await.unwrap();
-    pass(3 * HOUR + MINUTE).await;
+    elapse(3 * HOUR + MINUTE).await;
     succeed(&job).await;
     client.freeze("k", "dave", "sale", 4 * HOUR).await.unwrap();
-    pass(5 * HOUR).await;
+    elapse(5 * HOUR).await;
     succeed(&job).await;
     client.pause_job("k", "erin", "move", PauseEnd::Never).await.unwrap();
-    pass(HOUR).await;
+    elapse(HOUR).await;
     client.resume_job("k").await.unwrap();
-    pass(HOUR).await;
+    elapse(HOUR).await;
 
     let history = client.history("k").await.unwrap();
     let summary = |it: &OperatorAction| {
@@ -189,7 +189,7 @@ async fn lifting_or_breaking_a_freeze_records_its_end() {
     let (client, _) = start().await;
     for is_broken in [false, true] {
         client.freeze("k", "dave", "sale", DAY).await.unwrap();
-        pass(HOUR).await;
+        elapse(HOUR).await;
         if is_broken {
             let key = "k".try_into().unwrap();
             let freeze = client.store().inspect(&key).await.unwrap().holders.remove(0);
@@ -216,7 +216,7 @@ async fn forget_is_listed_where_its_incidents_were() {
     assert_eq!((incidents.list.len(), incidents.actions.len()), (0, 2));
     assert!(incidents.actions[0].until.is_some(), "the pause has ended");
     assert_eq!(incidents.clone().of_keys(|key| key != "k").actions, []);
-    pass(2 * DAY).await;
+    elapse(2 * DAY).await;
     assert_eq!(client.incidents().await.unwrap().recent().actions, []);
 }
 
@@ -224,7 +224,7 @@ async fn forget_is_listed_where_its_incidents_were() {
 async fn a_script_that_repeats_an_action_hides_no_other() {
     let (client, _) = start().await;
     client.freeze("k", "dave", &"sale ".repeat(200), HOUR).await.unwrap();
-    pass(MINUTE).await;
+    elapse(MINUTE).await;
     for number in 0..400 {
         let key = format!("{number:0400}");
         client.slots(&*key).unwrap().set(1).await.unwrap();
@@ -250,7 +250,7 @@ async fn with_history_off_only_the_last_pause_is_shown() {
     let silent = builder.ttl(DAY).history(false).build().unwrap();
     succeed(&client.job("k", Schedule::every(HOUR).unwrap()).unwrap()).await;
     silent.pause_job("k", "carol", "audit", PauseEnd::After(2 * HOUR + MINUTE)).await.unwrap();
-    pass(3 * HOUR).await;
+    elapse(3 * HOUR).await;
     let shown = actions(&client, "k").await;
     assert_eq!((shown.len(), &*shown[0].by, shown[0].skipped_periods), (1, "carol", Some(2)));
 
@@ -272,9 +272,9 @@ async fn a_run_shows_that_a_freeze_or_pause_had_ended() {
     silent.unfreeze("k").await.unwrap();
     client.pause_job("k", "carol", "audit", PauseEnd::Never).await.unwrap();
     silent.resume_job("k").await.unwrap();
-    pass(3 * HOUR).await;
+    elapse(3 * HOUR).await;
     succeed(&job).await;
-    pass(HOUR).await;
+    elapse(HOUR).await;
     silent.pause_job("k", "erin", "move", PauseEnd::Never).await.unwrap();
     let job = status(&client).await;
     let ends: Vec<_> = job.actions.iter().map(|it| (it.until, it.skipped_periods)).collect();

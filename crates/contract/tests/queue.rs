@@ -1,4 +1,4 @@
-//! The queue of one client, over the store in memory.
+//! Tests of a client's local queue, on the in-memory store.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -24,16 +24,16 @@ const LONG: Duration = Duration::from_mins(1);
 const SOON: Duration = Duration::from_secs(20);
 
 fn client(store: &Memory, quantum: Duration) -> Client {
-    over(Arc::new(store.clone()), quantum)
+    client_for(Arc::new(store.clone()), quantum)
 }
 
-fn over(store: Arc<dyn Store>, quantum: Duration) -> Client {
+fn client_for(store: Arc<dyn Store>, quantum: Duration) -> Client {
     let builder = Client::builder().shared_store(store).ttl(15 * LONG).quantum(quantum);
     builder.owner("alice").build().unwrap()
 }
 
-/// A task that waits for `lock`.
-async fn waits(lock: &Lock) -> JoinHandle<Result<Guard>> {
+/// Spawns a task that waits for `lock`.
+async fn spawn_waiter(lock: &Lock) -> JoinHandle<Result<Guard>> {
     let lock = lock.clone();
     let task = tokio::spawn(async move { lock.lock().await });
     for _ in 0..10 {
@@ -43,68 +43,69 @@ async fn waits(lock: &Lock) -> JoinHandle<Result<Guard>> {
 }
 
 async fn soon<T>(task: JoinHandle<Result<T>>) -> T {
-    tokio::time::timeout(SOON, task).await.expect("in time").unwrap().unwrap()
+    tokio::time::timeout(SOON, task).await.expect("timed out").unwrap().unwrap()
 }
 
-/// A hold that was passed on, and with it fences for the next tasks.
-async fn passed(lock: &Lock) -> Guard {
+/// Returns a guard that was handed off locally, so the client has reserved fencing tokens for later
+/// tasks.
+async fn handed_off(lock: &Lock) -> Guard {
     let first = lock.lock().await.unwrap();
-    let second = waits(lock).await;
+    let second = spawn_waiter(lock).await;
     assert_eq!(first.release().await.unwrap(), Released::Held);
     soon(second).await
 }
 
 #[tokio::test]
-async fn a_release_that_was_dropped_passes_on_no_hold() {
+async fn a_cancelled_release_does_not_hand_off_its_hold() {
     let store = Memory::new();
     let chaos = Chaos::new(Arc::new(store.clone()));
-    let alice = over(Arc::new(chaos.clone()), LONG);
+    let alice = client_for(Arc::new(chaos.clone()), LONG);
     let mutex = alice.mutex("k").unwrap();
-    let guard = passed(&mutex).await;
+    let guard = handed_off(&mutex).await;
     chaos.once(Call::Leave, Fault::HoldReply);
     let third = {
         let mut release = pin!(guard.release());
         tokio::select! {
             biased;
-            _ = &mut release => panic!("the answer is delayed"),
+            _ = &mut release => panic!("the response should be delayed"),
             () = chaos.arrived(Call::Leave, 1) => {}
         }
-        waits(&mutex).await
+        spawn_waiter(&mutex).await
     };
     chaos.let_go();
     let third = soon(third).await;
-    // The store has ended the old hold, so it refuses another client only for a new one.
+    // The store has released the old hold, so it only rejects another client if there is a new one.
     let bob = client(&store, LONG).mutex("k").unwrap().try_lock().await.unwrap();
-    assert!(bob.is_none(), "two hold: {} and {bob:?}", third.fence());
+    assert!(bob.is_none(), "two holders: {} and {bob:?}", third.fence());
 }
 
 #[tokio::test]
-async fn tries_and_waits_behind_an_own_hold_ask_nobody() {
+async fn callers_behind_a_local_holder_send_no_requests() {
     let chaos = Chaos::new(Arc::new(Memory::new()));
-    let mutex = over(Arc::new(chaos.clone()), LONG).mutex("k").unwrap();
+    let mutex = client_for(Arc::new(chaos.clone()), LONG).mutex("k").unwrap();
     let _guard = mutex.lock().await.unwrap();
     let asked = || [Call::Enter, Call::Leave].map(|call| chaos.count(call));
     let before = asked();
     assert!(mutex.try_lock().await.unwrap().is_none());
     for _ in 0..10 {
-        let waiting = waits(&mutex).await;
+        let waiting = spawn_waiter(&mutex).await;
         waiting.abort();
-        assert!(waiting.await.expect_err("it gave up").is_cancelled());
+        assert!(waiting.await.expect_err("it was cancelled").is_cancelled());
     }
     assert_eq!(asked(), before);
 }
 
 #[tokio::test(start_paused = true)]
-async fn tries_do_not_overtake_a_waiter_for_ever() {
+async fn try_locks_do_not_starve_a_waiter() {
     clock::simulate();
     let alice = client(&Memory::new(), Duration::from_millis(100));
     let units = alice.semaphore("k", 3).unwrap();
-    let mut held = units.try_acquire().await.unwrap().expect("free");
+    let mut held = units.try_acquire().await.unwrap().expect("failed to lock");
     let whole = units.units(3).unwrap();
-    let waiting = waits(&whole).await;
+    let waiting = spawn_waiter(&whole).await;
     let mut overtook = 0;
     for _ in 0..50 {
-        // sleep: time itself is the subject.
+        // sleep: the test is about elapsed time.
         tokio::time::sleep(Duration::from_millis(20)).await;
         let Some(next) = units.try_acquire().await.unwrap() else { break };
         overtook += 1;
@@ -112,11 +113,11 @@ async fn tries_do_not_overtake_a_waiter_for_ever() {
     }
     drop(held);
     drop(soon(waiting).await);
-    assert!(overtook < 20, "{overtook} tries overtook a task that waits");
+    assert!(overtook < 20, "{overtook} try-locks overtook a waiting task");
 }
 
 #[tokio::test]
-async fn a_try_that_disagrees_on_the_limit_is_told_so() {
+async fn a_try_lock_with_a_different_limit_fails() {
     let alice = client(&Memory::new(), LONG);
     let _guard = alice.mutex("k").unwrap().lock().await.unwrap();
     let tried = alice.semaphore("k", 3).unwrap().try_acquire().await;
@@ -124,13 +125,14 @@ async fn a_try_that_disagrees_on_the_limit_is_told_so() {
 }
 
 #[tokio::test]
-async fn a_freeze_that_ends_after_its_refusal_fails_no_semaphore() {
+async fn a_racing_unfreeze_does_not_fail_a_semaphore_waiter() {
     let store = Memory::new();
     let (chaos, operator) = (Chaos::new(Arc::new(store.clone())), client(&store, LONG));
-    let slot = over(Arc::new(chaos.clone()), LONG).semaphore("k", 3).unwrap().units(1).unwrap();
+    let slot =
+        client_for(Arc::new(chaos.clone()), LONG).semaphore("k", 3).unwrap().units(1).unwrap();
     operator.freeze("k", "ops", "an audit", LONG).await.unwrap();
     chaos.once(Call::Inspect, Fault::HoldRequest);
-    let waiting = waits(&slot).await;
+    let waiting = spawn_waiter(&slot).await;
     chaos.arrived(Call::Inspect, 1).await;
     assert!(operator.unfreeze("k").await.unwrap());
     chaos.let_go();
@@ -138,110 +140,116 @@ async fn a_freeze_that_ends_after_its_refusal_fails_no_semaphore() {
 }
 
 #[tokio::test]
-async fn a_refusal_names_the_owner() {
+async fn a_local_rejection_names_the_owner() {
     let alice = client(&Memory::new(), LONG);
     let mutex = alice.mutex("k").unwrap();
     let _guard = mutex.lock().await.unwrap();
-    let Attempt::Refused(ahead) = mutex.attempt().await.unwrap() else { panic!("it is held") };
+    let Attempt::Refused(ahead) = mutex.attempt().await.unwrap() else {
+        panic!("the lock should be held")
+    };
     assert_eq!(ahead.holder.unwrap().owner.as_str(), "alice");
 }
 
-/// Two tasks hold a unit each, and the first one passes its unit on. The refusal once named the
-/// second hold even after its end.
+/// Two tasks hold one unit each, and the first hands its unit off. A rejection must not name the
+/// second hold after its release.
 #[tokio::test]
-async fn a_refusal_names_no_hold_that_has_ended() {
+async fn a_rejection_never_names_a_released_hold() {
     let store = Memory::new();
     let units = client(&store, LONG).semaphore("k", 2).unwrap();
     let [first, second] = [units.acquire().await.unwrap(), units.acquire().await.unwrap()];
-    let third = waits(&units.units(1).unwrap()).await;
+    let third = spawn_waiter(&units.units(1).unwrap()).await;
     assert_eq!(first.release().await.unwrap(), Released::Held);
     let _third = soon(third).await;
     drop(second);
     let both = units.units(2).unwrap();
     // This waits for the release of the second hold.
-    let Attempt::Refused(ahead) = both.attempt().await.unwrap() else { panic!("one is held") };
+    let Attempt::Refused(ahead) = both.attempt().await.unwrap() else {
+        panic!("one unit should be held")
+    };
     let line = store.inspect(&Key::new("k").unwrap()).await.unwrap();
     assert_eq!(ahead.holder.unwrap().claim, line.holders[0].claim);
 }
 
 #[tokio::test]
-async fn the_first_waiter_has_nobody_ahead_in_line() {
+async fn the_first_local_waiter_has_rank_zero() {
     let alice = client(&Memory::new(), LONG);
     let ranks = Arc::new(Mutex::new(Vec::new()));
-    let told = Arc::clone(&ranks);
+    let flag = Arc::clone(&ranks);
     let mutex = alice.mutex("k").unwrap().on_wait(move |wait| {
         if let Wait::Behind(ahead) = wait {
-            told.lock().unwrap().push(ahead.rank);
+            flag.lock().unwrap().push(ahead.rank);
         }
     });
     let _guard = mutex.lock().await.unwrap();
-    let _waits = [waits(&mutex).await, waits(&mutex).await];
+    let _waiters = [spawn_waiter(&mutex).await, spawn_waiter(&mutex).await];
     assert_eq!(*ranks.lock().unwrap(), [Some(0), Some(1)]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_task_that_waits_for_itself_behind_another_is_told() {
+async fn a_self_wait_behind_another_waiter_is_reported() {
     clock::simulate();
     let alice = client(&Memory::new(), Duration::ZERO);
     let itself = Arc::new(AtomicBool::new(false));
-    let told = Arc::clone(&itself);
+    let flag = Arc::clone(&itself);
     let mutex = alice.mutex("k").unwrap();
     let observed = mutex.clone().on_wait(move |wait| {
-        told.fetch_or(matches!(wait, Wait::BehindItself(_)), Ordering::AcqRel);
+        flag.fetch_or(matches!(wait, Wait::BehindItself(_)), Ordering::AcqRel);
     });
     let task = tokio::spawn(async move {
         let _guard = mutex.lock().await.unwrap();
-        let _other = waits(&mutex).await;
+        let _other = spawn_waiter(&mutex).await;
         let again = tokio::time::timeout(Duration::from_secs(7), observed.lock()).await;
-        assert!(again.is_err(), "it waits for itself");
+        assert!(again.is_err(), "the task should wait for itself");
     });
     task.await.unwrap();
-    assert!(itself.load(Ordering::Acquire), "nobody told it");
+    assert!(itself.load(Ordering::Acquire), "the self-wait was not reported");
 }
 
 #[tokio::test]
-async fn a_run_under_a_hold_that_was_passed_on_is_not_called_dead() {
+async fn a_run_under_a_handed_off_hold_is_not_reported_dead() {
     let store = Memory::new();
     let alice = client(&store, LONG);
     let job = alice.job("k", Schedule::version("1").unwrap()).unwrap();
-    let guard = passed(job.lock()).await;
+    let guard = handed_off(job.lock()).await;
     let shown = store.inspect(&Key::new("k").unwrap()).await.unwrap().holders[0].fence;
     assert_eq!(shown, Some(guard.fence()));
-    let Begin::Turn(turn) = job.take_turn(guard).await.unwrap() else { panic!("it is due") };
+    let Begin::Turn(turn) = job.take_turn(guard).await.unwrap() else {
+        panic!("the job should be due")
+    };
     assert_eq!(job.last().await.unwrap().unwrap().state, RunState::Running);
     turn.succeed().await.unwrap();
 }
 
 #[tokio::test]
-async fn a_closed_client_keeps_no_task_waiting() {
+async fn closing_a_client_fails_its_waiting_tasks() {
     let alice = client(&Memory::new(), LONG);
     let mutex = alice.mutex("k").unwrap();
     let _guard = mutex.lock().await.unwrap();
-    let waiting = waits(&mutex).await;
+    let waiting = spawn_waiter(&mutex).await;
     alice.close().await.unwrap();
     let ended = tokio::time::timeout(SOON, waiting).await;
-    assert!(ended.expect("it ends").unwrap().is_err());
+    assert!(ended.expect("timed out").unwrap().is_err());
 }
 
-/// The queue is emptied before the task comes, and the guard is not dropped.
+/// The queue is drained before the task arrives, and the guard is not dropped.
 #[tokio::test]
-async fn a_client_that_closes_lets_no_task_wait() {
+async fn a_closing_client_rejects_new_waiters() {
     let alice = client(&Memory::new(), LONG);
     let mutex = alice.mutex("k").unwrap();
     let _guard = mutex.lock().await.unwrap();
     let mut closing = Box::pin(alice.close());
-    assert!(poll!(&mut closing).is_pending(), "its task has not ended yet");
+    assert!(poll!(&mut closing).is_pending(), "the close should still be pending");
     let mut late = Box::pin(mutex.lock());
     assert!(matches!(poll!(&mut late), Poll::Ready(Err(_))), "the client is closed");
 }
 
-/// The store may have given the key to others since.
+/// The store may have granted the key to another client in the meantime.
 #[tokio::test]
-async fn a_lost_hold_is_passed_on_to_no_task() {
+async fn a_lost_hold_is_not_handed_off() {
     let store = Memory::new();
     let mutex = client(&store, LONG).mutex("k").unwrap();
     let first = mutex.lock().await.unwrap();
-    let second = waits(&mutex).await;
+    let second = spawn_waiter(&mutex).await;
     let line = store.inspect(first.key()).await.unwrap();
     assert!(store.revoke(first.key(), &line.holders[0].claim.unwrap()).await.unwrap());
     first.lost().await;
@@ -249,31 +257,31 @@ async fn a_lost_hold_is_passed_on_to_no_task() {
     let _second = soon(second).await;
 }
 
-/// The renewals failed for a while.
+/// Renewals fail for a while before the handoff.
 #[tokio::test(start_paused = true)]
 async fn the_next_task_gets_a_hold_with_time_to_work() {
     clock::simulate();
     let chaos = Chaos::new(Arc::new(Memory::new()));
-    let mutex = over(Arc::new(chaos.clone()), 60 * LONG).mutex("k").unwrap();
+    let mutex = client_for(Arc::new(chaos.clone()), 60 * LONG).mutex("k").unwrap();
     let first = mutex.lock().await.unwrap();
-    let second = waits(&mutex).await;
+    let second = spawn_waiter(&mutex).await;
     chaos.always(Call::Renew, Fault::Fail);
-    // sleep: the clock is simulated, and this takes no time.
+    // sleep: the clock is simulated.
     tokio::time::sleep(12 * LONG).await;
-    assert!(first.remaining() < LONG, "it is nearly lost");
+    assert!(first.remaining() < LONG, "the lease should be nearly over");
     chaos.heal();
     assert_eq!(first.release().await.unwrap(), Released::Held);
     let left = soon(second).await.remaining();
     assert!(left > 10 * LONG, "{left:?}");
 }
 
-/// Others would read the note of the task before.
+/// Other clients would see the previous task's note.
 #[tokio::test]
-async fn a_hold_is_not_passed_on_to_a_task_with_another_note() {
+async fn a_hold_is_not_handed_off_to_a_task_with_another_note() {
     let store = Memory::new();
     let mutex = client(&store, LONG).mutex("k").unwrap();
     let first = mutex.lock().await.unwrap();
-    let second = waits(&mutex.note("second").unwrap()).await;
+    let second = spawn_waiter(&mutex.note("second").unwrap()).await;
     assert_eq!(first.release().await.unwrap(), Released::Held);
     let second = soon(second).await;
     let line = store.inspect(second.key()).await.unwrap();
@@ -281,11 +289,11 @@ async fn a_hold_is_not_passed_on_to_a_task_with_another_note() {
 }
 
 #[tokio::test]
-async fn a_task_that_gets_no_fence_keeps_its_turn() {
+async fn a_failed_token_reservation_keeps_the_queue_order() {
     let chaos = Chaos::new(Arc::new(Memory::new()));
-    let mutex = over(Arc::new(chaos.clone()), LONG).mutex("k").unwrap();
+    let mutex = client_for(Arc::new(chaos.clone()), LONG).mutex("k").unwrap();
     let first = mutex.lock().await.unwrap();
-    let [second, third] = [waits(&mutex).await, waits(&mutex).await];
+    let [second, third] = [spawn_waiter(&mutex).await, spawn_waiter(&mutex).await];
     chaos.once(Call::Reserve, Fault::Fail);
     assert_eq!(first.release().await.unwrap(), Released::Held);
     drop(soon(second).await);
@@ -293,88 +301,89 @@ async fn a_task_that_gets_no_fence_keeps_its_turn() {
 }
 
 #[tokio::test]
-async fn a_task_that_waits_for_a_hold_passed_on_to_it_is_told() {
+async fn a_self_wait_on_a_handed_off_hold_is_reported() {
     let itself = Arc::new(AtomicBool::new(false));
-    let told = Arc::clone(&itself);
+    let flag = Arc::clone(&itself);
     let mutex = client(&Memory::new(), LONG).mutex("k").unwrap();
     let first = mutex.lock().await.unwrap();
     let second = tokio::spawn(async move {
         let _guard = mutex.lock().await.unwrap();
         let observed = mutex.on_wait(move |wait| {
-            told.fetch_or(matches!(wait, Wait::BehindItself(_)), Ordering::AcqRel);
+            flag.fetch_or(matches!(wait, Wait::BehindItself(_)), Ordering::AcqRel);
         });
         let mut again = Box::pin(observed.lock());
-        assert!(poll!(&mut again).is_pending(), "it waits for itself");
+        assert!(poll!(&mut again).is_pending(), "the task should wait for itself");
     });
     tokio::task::yield_now().await;
     assert_eq!(first.release().await.unwrap(), Released::Held);
-    tokio::time::timeout(SOON, second).await.expect("in time").unwrap();
-    assert!(itself.load(Ordering::Acquire), "nobody told it");
+    tokio::time::timeout(SOON, second).await.expect("timed out").unwrap();
+    assert!(itself.load(Ordering::Acquire), "the self-wait was not reported");
 }
 
-/// Otherwise clients that come later would be served before it.
+/// Otherwise, clients that arrive later would be served first.
 #[tokio::test(start_paused = true)]
-async fn a_task_stands_in_line_after_the_quantum_of_a_hold() {
+async fn a_local_waiter_queues_in_the_store_after_the_quantum() {
     clock::simulate();
     let store = Memory::new();
     let mutex = client(&store, LONG).mutex("k").unwrap();
     let guard = mutex.lock().await.unwrap();
-    let _waiting = waits(&mutex).await;
+    let _waiting = spawn_waiter(&mutex).await;
     let waiters = async || store.inspect(guard.key()).await.unwrap().waiters.len();
     assert_eq!(waiters().await, 0);
-    // sleep: the clock is simulated, and this takes no time.
+    // sleep: the clock is simulated.
     tokio::time::sleep(2 * LONG).await;
     assert_eq!(waiters().await, 1);
 }
 
 #[tokio::test]
-async fn a_writer_that_gave_up_holds_up_no_reader() {
+async fn a_cancelled_writer_does_not_block_readers() {
     let lock = client(&Memory::new(), LONG).rwlock("k").unwrap();
     let _reader = lock.read().await.unwrap();
-    let writing = waits(lock.writer()).await;
+    let writing = spawn_waiter(lock.writer()).await;
     writing.abort();
-    assert!(writing.await.expect_err("it gave up").is_cancelled());
-    let _other = soon(waits(lock.reader()).await).await;
+    assert!(writing.await.expect_err("it was cancelled").is_cancelled());
+    let _other = soon(spawn_waiter(lock.reader()).await).await;
 }
 
-/// The other tasks have the right limit.
+/// The other tasks use the correct limit.
 #[tokio::test]
 async fn a_task_with_a_wrong_limit_fails_alone() {
     let alice = client(&Memory::new(), Duration::ZERO);
     let right = alice.semaphore("k", 2).unwrap().units(2).unwrap();
     let wrong = alice.semaphore("k", 3).unwrap().units(3).unwrap();
     let first = right.lock().await.unwrap();
-    // The first of these tasks stands in line, and the others wait behind it.
-    let [second, third] = [waits(&right).await, waits(&right).await];
-    let refused = waits(&wrong).await;
-    let last = waits(&right).await;
+    // The first of these tasks is queued in the store, and the others wait behind it.
+    let [second, third] = [spawn_waiter(&right).await, spawn_waiter(&right).await];
+    let refused = spawn_waiter(&wrong).await;
+    let last = spawn_waiter(&right).await;
     assert_eq!(first.release().await.unwrap(), Released::Held);
-    let refused = tokio::time::timeout(SOON, refused).await.expect("in time").unwrap();
-    assert_eq!(refused.expect_err("another limit").kind(), ErrorKind::Disagrees);
+    let refused = tokio::time::timeout(SOON, refused).await.expect("timed out").unwrap();
+    assert_eq!(refused.expect_err("the limit differs").kind(), ErrorKind::Disagrees);
     for task in [second, third, last] {
         drop(soon(task).await);
     }
 }
 
-/// The caller has to tell a busy lock from a store that is away.
+/// The caller must be able to distinguish a busy lock from an unavailable store.
 #[tokio::test(start_paused = true)]
-async fn a_wait_that_ends_before_the_queue_names_the_trouble() {
+async fn a_timeout_before_queueing_reports_the_store_error() {
     clock::simulate();
     for (fault, has_source) in [(Fault::Freeze, false), (Fault::Fail, true)] {
         let chaos = Chaos::new(Arc::new(Memory::new()));
-        let slot = over(Arc::new(chaos.clone()), LONG).slots("k").unwrap().units(1);
+        let slot = client_for(Arc::new(chaos.clone()), LONG).slots("k").unwrap().units(1);
         // The number of slots is read first.
         chaos.always(Call::Read, fault);
-        let error = slot.lock_within(Duration::from_secs(1)).await.expect_err("no answer");
+        let error =
+            slot.lock_within(Duration::from_secs(1)).await.expect_err("every response is lost");
         let found = (error.kind(), std::error::Error::source(&error).is_some());
         assert_eq!(found, (ErrorKind::Unavailable, has_source), "{error}");
     }
 }
 
-/// Only some hundred claims ask the store at the same time. The others had the deadline of the
-/// renewal before their wait, so their grants came too late and were given back, again and again.
+/// Only a few hundred claims send requests concurrently. The others must not use a deadline from
+/// before their wait, or their grants would be late and released, over and over.
 #[tokio::test(start_paused = true)]
-async fn claims_that_wait_for_longer_than_the_ttl_to_ask_are_granted_at_once() {
+async fn claims_throttled_past_the_ttl_need_only_one_request() {
     const COUNT: usize = 15_000;
     clock::simulate();
     let network = Network::new(tokio::runtime::Handle::current(), 1);
@@ -401,14 +410,15 @@ async fn counted<F: Future>(polls: &AtomicUsize, future: F) -> F::Output {
     poll.await
 }
 
-/// Once, a task that awaited 100,000 locks at once polled most of them thousands of times.
+/// Regression test: a task that awaited 100,000 locks concurrently polled most of them thousands of
+/// times.
 #[tokio::test(start_paused = true)]
-async fn a_task_polls_none_of_its_thousands_of_locks_in_vain() {
+async fn thousands_of_concurrent_locks_need_few_polls_each() {
     const COUNT: usize = 8192;
     clock::simulate();
     let network = Network::new(tokio::runtime::Handle::current(), 1);
     let store = Chaos::over(Arc::new(Memory::new()), network);
-    let alice = over(Arc::new(store), Duration::ZERO);
+    let alice = client_for(Arc::new(store), Duration::ZERO);
     let mutex = |number| alice.mutex(format!("k/{number}")).unwrap();
     let locks: Vec<Lock> = (0..COUNT).map(mutex).collect();
     let polls = AtomicUsize::new(0);
@@ -421,19 +431,21 @@ async fn a_task_polls_none_of_its_thousands_of_locks_in_vain() {
     assert!(releasing < 8 * COUNT, "{releasing} polls for {COUNT} releases");
 }
 
-/// The store has answered during the whole wait, and the request for the next key has just left.
+/// The store responded throughout the wait, and the request for the next key has only just been
+/// sent.
 #[tokio::test(start_paused = true)]
-async fn a_wait_that_runs_out_between_two_keys_is_no_outage() {
+async fn a_timeout_between_two_keys_is_not_an_outage() {
     clock::simulate();
     for (silence, kind) in [(10, ErrorKind::TimedOut), (900, ErrorKind::Unavailable)] {
         let (memory, wait) = (Memory::new(), Duration::from_secs(2));
         let (ours, other) = (client(&memory, LONG), client(&memory, LONG));
         let first = other.mutex("a").unwrap().lock().await.unwrap();
         let chaos = Chaos::new(Arc::new(memory));
-        // The try of the second key fails, and the wait for it gets no answer.
+        // The try-lock on the second key fails, and the wait for it gets no response.
         chaos.once(Call::Enter, Fault::Fail);
         chaos.always(Call::Enter, Fault::Freeze);
-        let locks = [ours.mutex("a").unwrap(), over(Arc::new(chaos), LONG).mutex("b").unwrap()];
+        let locks =
+            [ours.mutex("a").unwrap(), client_for(Arc::new(chaos), LONG).mutex("b").unwrap()];
         let releasing = async {
             // sleep: the clock is simulated.
             tokio::time::sleep(wait.saturating_sub(Duration::from_millis(silence))).await;
@@ -444,16 +456,16 @@ async fn a_wait_that_runs_out_between_two_keys_is_no_outage() {
     }
 }
 
-/// A copy of the claim could arrive after the release, and nobody would release it again.
+/// A duplicate of the claim could arrive after the release, and would never be released.
 #[tokio::test(start_paused = true)]
-async fn a_release_is_carried_out_twice_and_a_claim_once() {
+async fn the_network_duplicates_releases_but_not_claims() {
     clock::simulate();
     let network = Network::new(tokio::runtime::Handle::current(), 1);
     network.repeat(1.0, Duration::from_millis(2));
     let store = Chaos::new(Arc::new(Memory::new()));
-    let client = over(Arc::new(Chaos::over(Arc::new(store.clone()), network)), LONG);
+    let client = client_for(Arc::new(Chaos::over(Arc::new(store.clone()), network)), LONG);
     client.mutex("k").unwrap().lock().await.unwrap().release().await.unwrap();
-    // sleep: the clock is paused, and the copy arrives in this time.
+    // sleep: the clock is paused, and the duplicate arrives during this time.
     tokio::time::sleep(Duration::from_millis(20)).await;
     assert_eq!((store.count(Call::Enter), store.count(Call::Leave)), (1, 2));
 }

@@ -1,4 +1,5 @@
-//! What a waiter's lost reservations cost the other users of a rate limit, on a simulated clock.
+//! Tests how much a waiter's lost reservations cost the other users of a rate limit, on a simulated
+//! clock.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,8 +15,9 @@ fn limiter(store: &Chaos, burst: u32) -> Limiter {
     client.limiter("k", "10/s", Away::Closed).and_then(|it| it.burst(burst)).unwrap()
 }
 
-/// The percentage of the rate that a caller of single permits gets in a minute, while `waiter` runs.
-async fn share_beside(burst: u32, waiter: impl AsyncFnOnce(Arc<Memory>)) -> u32 {
+/// Returns the percentage of the rate that a caller taking single permits gets in one minute, while
+/// `waiter` runs.
+async fn share_alongside(burst: u32, waiter: impl AsyncFnOnce(Arc<Memory>)) -> u32 {
     clock::simulate();
     let store = Arc::new(Memory::new());
     let cheap = limiter(&Chaos::new(store.clone()), burst);
@@ -65,8 +67,11 @@ async fn waiters_in_a_crash_loop_leave_others_their_share() {
                 (0..count).map(|it| crash_loop(store.clone(), burst, life, life * it / count));
             futures::future::join_all(each).await;
         };
-        let share = share_beside(burst, waiters).await;
-        assert!(share >= least, "{share}% beside {count} waiters for {burst} that live {life:?}");
+        let share = share_alongside(burst, waiters).await;
+        assert!(
+            share >= least,
+            "{share}% with {count} waiters for {burst} permits that live {life:?}"
+        );
     }
 }
 
@@ -78,7 +83,7 @@ async fn a_waiter_whose_responses_are_lost_leaves_others_half() {
             process.always(Call::Write, fault);
             limiter(&process, 30).acquire(30).await.unwrap();
         };
-        let share = share_beside(30, unlucky).await;
+        let share = share_alongside(30, unlucky).await;
         assert!(share >= 45, "{share}% with {fault:?}");
     }
 }

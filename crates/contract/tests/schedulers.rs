@@ -8,7 +8,7 @@ use leasehold::JobHealth::{Fine, Overdue, Paused};
 use leasehold::{Begin, Client, Job, PauseEnd, Purpose, Schedule};
 
 use crate::monitoring::{
-    DAY, HOUR, MINUTE, every, health_after, pass, start, status, succeed, turn, version,
+    DAY, HOUR, MINUTE, elapse, every, health_after, start, status, succeed, turn, version,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -38,7 +38,7 @@ async fn a_retry_after_midnight_keeps_its_scheduled_day() {
     };
     assert_eq!(yesterday.to_string(), format!("{}T00:00:00+00:00", yesterday.date()));
     // 23:30 in this zone is 09:00 UTC on the next day.
-    pass(DAY + 6 * HOUR + MINUTE).await;
+    elapse(DAY + 6 * HOUR + MINUTE).await;
     let schedule = Schedule::cron("30 23 * * *", "Pacific/Marquesas").unwrap();
     let job = client.job("k", schedule).unwrap().retry_failed(1);
     for attempt in 1..=3 {
@@ -50,9 +50,9 @@ async fn a_retry_after_midnight_keeps_its_scheduled_day() {
         assert_eq!(scheduled.to_string(), format!("{}T23:30:00-09:30", yesterday.date()));
         assert_eq!((running.attempt(), scheduled.unix), (attempt, yesterday.unix + 33 * HOUR));
         running.fail().await.unwrap();
-        pass(HOUR).await;
+        elapse(HOUR).await;
     }
-    pass(DAY).await;
+    elapse(DAY).await;
     assert_eq!(turn(&job).await.attempt(), 1);
 }
 
@@ -68,7 +68,7 @@ async fn an_interrupted_version_counts_as_an_attempt() {
 async fn a_scheduler_that_misses_its_time_alarms_in_minutes() {
     let (client, _) = start().await;
     // The first run is a manual call, which says nothing about the scheduler.
-    pass(9 * HOUR).await;
+    elapse(9 * HOUR).await;
     let job = client.job("k", nightly()).unwrap().triggered_by(nightly());
     succeed(&job).await;
     assert_overdue_after(&client, 15 * HOUR + 5 * MINUTE).await;
@@ -79,13 +79,13 @@ async fn a_scheduler_that_misses_its_time_alarms_in_minutes() {
 #[tokio::test(start_paused = true)]
 async fn a_cron_job_is_expected_on_time_once_it_has_been() {
     let (client, _) = start().await;
-    pass(SECOND).await;
+    elapse(SECOND).await;
     let job = client.job("k", nightly()).unwrap().retry_failed(1);
     succeed(&job).await;
     assert_eq!(health_after(&client, DAY + HOUR).await, Fine, "one run may be a coincidence");
-    pass(23 * HOUR).await;
+    elapse(23 * HOUR).await;
     turn(&job).await.fail().await.unwrap();
-    pass(2 * MINUTE).await;
+    elapse(2 * MINUTE).await;
     succeed(&job).await;
     assert_overdue_after(&client, DAY + 3 * MINUTE).await;
     succeed(&job).await;
@@ -95,10 +95,10 @@ async fn a_cron_job_is_expected_on_time_once_it_has_been() {
 #[tokio::test(start_paused = true)]
 async fn a_punctual_job_that_may_catch_up_keeps_its_period() {
     let (client, _) = start().await;
-    pass(SECOND).await;
+    elapse(SECOND).await;
     for _ in 0..3 {
         succeed(&client.job("k", nightly()).unwrap().no_later_than(Duration::MAX)).await;
-        pass(DAY).await;
+        elapse(DAY).await;
     }
     assert_eq!(health_after(&client, 20 * HOUR).await, Fine);
 }
@@ -108,7 +108,7 @@ async fn a_fixed_rate_job_may_move_to_a_later_instance() {
     let (client, _) = start().await;
     let job = every(&client, DAY).triggered_by(Schedule::every(DAY).unwrap());
     succeed(&job).await;
-    pass(10 * HOUR).await;
+    elapse(10 * HOUR).await;
     assert!(matches!(job.begin().await.unwrap(), Begin::Ran(_)));
     assert_overdue_after(&client, DAY + 5 * MINUTE).await;
 }
@@ -117,7 +117,7 @@ async fn a_fixed_rate_job_may_move_to_a_later_instance() {
 async fn a_cron_trigger_that_stops_firing_is_overdue() {
     let (client, _) = start().await;
     // This host's clock is ahead.
-    pass(DAY.saturating_sub(10 * SECOND)).await;
+    elapse(DAY.saturating_sub(10 * SECOND)).await;
     let running = turn(&trigger(&client, nightly(), MINUTE)).await;
     assert_eq!(running.scheduled_at().unwrap().unix.as_secs() % 86_400, 3 * 3600);
     assert!(running.scheduled_at().unwrap().unix > status(&client).await.now);

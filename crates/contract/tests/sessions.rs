@@ -1,4 +1,4 @@
-//! Sessions that end or stand still while their client has holds, over the store in memory.
+//! Tests of sessions that end or stall while their client has holds, on the in-memory store.
 
 use std::sync::Arc;
 
@@ -7,9 +7,9 @@ use leasehold::{Client, ErrorKind, Guard, clock};
 use leasehold_torture::chaos::{Call, Chaos, Fault};
 use tokio::runtime::{Builder, Runtime};
 
-use crate::clients::{SOON, TTL, over, soon};
+use crate::clients::{SOON, TTL, client_for, soon};
 
-/// A client that has a session without holds, and its store.
+/// Returns a store and a client that has a session but no holds.
 async fn idle() -> (Memory, Client) {
     let store = Memory::new();
     let client = Client::builder().store(store.clone()).ttl(SOON * 10).build().unwrap();
@@ -17,18 +17,19 @@ async fn idle() -> (Memory, Client) {
     (store, client)
 }
 
-/// The caller need not know that the server has restarted.
+/// The caller should not need to know that the server restarted.
 #[tokio::test]
-async fn a_try_gets_the_lock_though_the_session_is_forgotten() {
+async fn a_try_lock_succeeds_after_the_store_loses_the_session() {
     let (store, client) = idle().await;
     store.forget();
     let tried = client.mutex("k").unwrap().try_lock().await;
-    let _guard = tried.expect("a new session").expect("it is free");
+    let _guard =
+        tried.expect("the client should open a new session").expect("the key should be free");
 }
 
 /// The next renewal is a minute away.
 #[tokio::test(start_paused = true)]
-async fn a_loss_in_the_next_session_is_told_at_once() {
+async fn a_loss_in_the_next_session_is_signalled_immediately() {
     clock::simulate();
     let (store, client) = idle().await;
     store.forget();
@@ -41,19 +42,19 @@ async fn a_loss_in_the_next_session_is_told_at_once() {
 
 /// Another client may have the lock.
 #[tokio::test(start_paused = true)]
-async fn a_hold_in_a_forgotten_session_ends_with_a_renewal() {
+async fn a_renewal_detects_that_the_store_lost_the_session() {
     clock::simulate();
     let (store, client) = idle().await;
     let guard = client.mutex("k").unwrap().lock().await.unwrap();
-    let lapses = clock::now() + guard.remaining();
+    let expires = clock::now() + guard.remaining();
     store.forget();
     guard.lost().await;
-    assert!(clock::now() < lapses, "the client used the lease to its end");
+    assert!(clock::now() < expires, "the loss was only detected when the lease expired");
 }
 
-/// A server without memory may lose each session at once.
+/// A server without persistence may lose every session immediately.
 #[tokio::test(start_paused = true)]
-async fn a_try_ends_though_every_session_is_forgotten() {
+async fn a_try_lock_fails_if_the_store_loses_every_session() {
     clock::simulate();
     let memory = Memory::new();
     let store = Chaos::new(Arc::new(memory.clone()));
@@ -66,34 +67,34 @@ async fn a_try_ends_though_every_session_is_forgotten() {
             opening.let_go();
         }
     });
-    let tried = soon(over(&store).build().unwrap().mutex("k").unwrap().try_lock()).await;
-    assert_eq!(tried.expect_err("no session lasts").kind(), ErrorKind::SessionEnded);
+    let tried = soon(client_for(&store).build().unwrap().mutex("k").unwrap().try_lock()).await;
+    assert_eq!(tried.expect_err("every session is lost").kind(), ErrorKind::SessionEnded);
 }
 
-/// A server that comes back could extend the session, and with it claims that nobody has any more.
+/// A server that recovers could extend the session, along with claims that are no longer in use.
 #[tokio::test(start_paused = true)]
-async fn a_session_without_answers_is_closed_after_its_ttl() {
+async fn a_session_that_cannot_renew_is_closed_after_its_ttl() {
     clock::simulate();
     let store = Chaos::new(Arc::new(Memory::new()));
-    let alice = over(&store).build().unwrap();
+    let alice = client_for(&store).build().unwrap();
     let _guard = alice.mutex("k").unwrap().lock().await.unwrap();
     store.always(Call::Renew, Fault::Fail);
     soon(store.arrived(Call::Close, 1)).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_hold_beside_a_detached_one_is_renewed() {
+async fn a_hold_is_renewed_alongside_a_detached_one() {
     clock::simulate();
     let store = Chaos::new(Arc::new(Memory::new()));
-    let alice = over(&store).detached(true).build().unwrap();
+    let alice = client_for(&store).detached(true).build().unwrap();
     let guard = alice.mutex("k").unwrap().lock().await.unwrap();
     let _grant = alice.mutex("detached").unwrap().lock().await.unwrap().detach();
-    // sleep: the clock is simulated, and this takes no time.
+    // sleep: the clock is simulated.
     tokio::time::sleep(TTL * 4).await;
-    guard.check().expect("it was renewed");
+    guard.check().expect("the hold should have been renewed");
 }
 
-/// A runtime with a paused clock. It stands still unless a thread drives it.
+/// Returns a runtime with a paused clock, which only runs while a thread drives it.
 fn runtime() -> Runtime {
     Builder::new_current_thread().enable_all().start_paused(true).build().unwrap()
 }
@@ -104,29 +105,30 @@ async fn held(client: &Client) -> Guard {
 }
 
 #[test]
-fn a_loss_is_told_though_the_first_runtime_stands_still() {
+fn a_loss_is_signalled_while_the_first_runtime_is_idle() {
     let [first, second] = [runtime(), runtime()];
     let client = Client::open("memory:").unwrap();
     let guard = first.block_on(held(&client));
-    let told = second.block_on(async {
+    let signalled = second.block_on(async {
         guard.lost().await;
         clock::now()
     });
-    assert!(told < guard.deadline(), "it was told after the deadline");
+    assert!(signalled < guard.deadline(), "the loss was signalled after the deadline");
 }
 
 #[test]
-fn a_close_ends_though_the_first_runtime_stands_still() {
+fn close_returns_while_the_first_runtime_is_idle() {
     let [first, second] = [runtime(), runtime()];
     let client = Client::open("memory:").unwrap();
     let _guard = first.block_on(held(&client));
     let closed = second.block_on(soon(client.close()));
-    assert_eq!(closed.expect_err("nobody releases it").kind(), ErrorKind::Unavailable);
+    assert_eq!(closed.expect_err("the lock was not released").kind(), ErrorKind::Unavailable);
 }
 
-/// A freeze ends a waiter, which joins again with its claim. A renewal has missed it in between.
+/// A freeze revokes a waiter, which rejoins with the same claim. A renewal in between reported the
+/// claim as lost.
 #[tokio::test(start_paused = true)]
-async fn a_late_answer_about_an_ended_waiter_ends_no_hold() {
+async fn a_stale_renewal_response_does_not_end_a_new_hold() {
     clock::simulate();
     let (memory, holder) = idle().await;
     let store = Chaos::new(Arc::new(memory));
@@ -153,5 +155,5 @@ async fn a_late_answer_about_an_ended_waiter_ends_no_hold() {
     store.let_go();
     let guard = soon(waiter).await.unwrap().unwrap();
     settle().await;
-    guard.check().expect("nobody has ended the hold");
+    guard.check().expect("the hold should be valid");
 }

@@ -1,5 +1,6 @@
-//! The torture of a fleet passes a Redis that forgets everything if the option `quarantine` is set.
-//! It finds out what is unsafe: services that lose locks, and a holder that ignores its loss.
+//! Tests the randomized checker itself. It must pass a Redis that loses all its data if
+//! `quarantine` is set, and must detect services that lose locks and holders that ignore a lost
+//! lock.
 
 use std::process::Command;
 use std::sync::Arc;
@@ -15,19 +16,19 @@ use leasehold_core::Key;
 use leasehold_testbed::{Memory, Redis, RedisQuorum, next_seed};
 
 const TTL: Duration = Duration::from_secs(1);
-/// Only a test that fails goes on for so long.
-const PATIENCE: Duration = Duration::from_mins(4);
+/// Only a failing test runs this long.
+const TIMEOUT: Duration = Duration::from_mins(4);
 
-/// Redis servers that lose locks now and then.
+/// Redis servers that occasionally lose locks.
 #[derive(Debug)]
 struct Forgetful {
     url: String,
     servers: RedisQuorum,
     lose: fn(&[Redis]),
-    /// Whether the holders go on after a loss.
+    /// Whether holders keep working after they lose a lock.
     careless: bool,
-    /// Whether each process has keys of its own, so that nothing excludes the others.
-    apart: bool,
+    /// Whether each process uses its own keys, so that there is no mutual exclusion.
+    isolated: bool,
 }
 
 impl Forgetful {
@@ -35,31 +36,31 @@ impl Forgetful {
     fn new(options: &str, lose: fn(&[Redis])) -> Self {
         let servers = Redis::options().start_quorum(1);
         let url = format!("{}{options}", servers[0].url());
-        Self { url, servers, lose, careless: false, apart: false }
+        Self { url, servers, lose, careless: false, isolated: false }
     }
 
-    async fn tortured(&self, rounds: u32, faults: &[Fault]) -> Report {
+    async fn run_checker(&self, rounds: u32, faults: &[Fault]) -> Report {
         let (seed, time, faults) = (next_seed(), Duration::ZERO, faults.to_vec());
         torture(self, &Plan { seed, ttl: TTL, processes: 6, rounds, time, faults }).await
     }
 
-    /// Repeats the torture until it finds out. A fault hits a hold only by chance, and other faults
-    /// would only take its place.
-    async fn until_found_out(&self, fault: Fault, is_found: impl Fn(&str, &Report) -> bool) {
+    /// Repeats the checker until it detects a violation. A fault only hits a hold by chance, so no
+    /// other faults are injected.
+    async fn until_detected(&self, fault: Fault, is_found: impl Fn(&str, &Report) -> bool) {
         let (began, mut verdicts) = (Instant::now(), Vec::new());
-        while began.elapsed() < PATIENCE {
-            let report = self.tortured(2, &[fault]).await;
+        while began.elapsed() < TIMEOUT {
+            let report = self.run_checker(2, &[fault]).await;
             if report.verdict.as_ref().is_err_and(|why| is_found(why, &report)) {
                 return;
             }
             verdicts.push(report.verdict);
         }
-        panic!("the torture overlooks the violations: {verdicts:?}");
+        panic!("the checker missed the violations: {verdicts:?}");
     }
 
-    /// With this fault, the torture must find a breach of one of these rules.
-    async fn assert_found_out(&self, fault: Fault, rules: &[&str]) {
-        self.until_found_out(fault, |why, _| rules.iter().any(|rule| why.contains(rule))).await;
+    /// Asserts that, with this fault, the checker detects a violation of one of these rules.
+    async fn assert_detected(&self, fault: Fault, rules: &[&str]) {
+        self.until_detected(fault, |why, _| rules.iter().any(|rule| why.contains(rule))).await;
     }
 }
 
@@ -81,7 +82,7 @@ impl Bench for Forgetful {
     }
 
     fn worker(&self) -> Command {
-        let keys = if self.apart { format!("?prefix={}/", any_seed()) } else { String::new() };
+        let keys = if self.isolated { format!("?prefix={}/", any_seed()) } else { String::new() };
         let mut worker = worker(&format!("{}{keys}", self.url));
         if self.careless {
             worker.env("LEASEHOLD_TURMOIL_CARELESS", "yes");
@@ -118,62 +119,61 @@ async fn processes_exclude_each_other_while_redis_forgets() {
     let faults = [Fault::Kill, Fault::Stop, Fault::Service, Fault::Service];
     let (mut disturbances, mut holds) = (0, 0);
     while disturbances < 4 || holds < 20 {
-        let report = bench.tortured(3, &faults).await;
+        let report = bench.run_checker(3, &faults).await;
         let verdict = report.verdict.unwrap_or_else(|why| panic!("{why}\n{}", report.history));
         disturbances += report.faults.disturbances;
         holds += verdict.holds;
     }
 }
 
-/// Two hold at once, or a release finds out that the hold had ended.
+/// There are two holders at once, or a release finds that the hold had already ended.
 const LOST: [&str; 2] = ["holders at once", "ended a hold before its deadline"];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_redis_that_hides_its_loss_is_found_out() {
+async fn silent_data_loss_in_redis_is_detected() {
     let lose = |servers: &[Redis]| {
         let locks =
             "for _, name in ipairs(redis.call('KEYS', '*:meta:*')) do redis.call('DEL', name) end";
         servers[0].cli(&["EVAL", locks, "0"]);
     };
-    Forgetful::new("", lose).assert_found_out(Fault::Service, &LOST).await;
+    Forgetful::new("", lose).assert_detected(Fault::Service, &LOST).await;
 }
 
-/// A program of somebody else deletes the key without looking whose lock it is.
+/// Another program deletes the key without checking who holds the lock.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_release_without_a_comparison_is_found_out() {
+async fn a_release_without_an_owner_check_is_detected() {
     let delete = |servers: &[Redis]| {
         for key in ["only", "pool", "book"] {
             servers[0].delete_lock(key);
         }
     };
-    Forgetful::new("", delete).assert_found_out(Fault::Service, &LOST).await;
+    Forgetful::new("", delete).assert_detected(Fault::Service, &LOST).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_redlock_whose_majority_forgets_is_found_out() {
+async fn data_loss_on_a_redlock_majority_is_detected() {
     let servers = Redis::options().start_quorum(3);
     let lose = |servers: &[Redis]| forget(&servers[1..]);
-    let bench = Forgetful { url: servers.url(), servers, lose, careless: false, apart: false };
-    // Fences are unique only as long as no server forgets its counter.
+    let bench = Forgetful { url: servers.url(), servers, lose, careless: false, isolated: false };
+    // Fencing tokens are only unique as long as no server loses its counter.
     let rules =
         [&LOST[..], &["a fencing token was issued twice", "a fencing token did not increase"]]
             .concat();
-    bench.assert_found_out(Fault::Service, &rules).await;
+    bench.assert_detected(Fault::Service, &rules).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_holder_that_ignores_its_loss_is_found_out() {
+async fn a_holder_that_ignores_its_loss_is_detected() {
     let bench = Forgetful { careless: true, ..Forgetful::new("", |_| {}) };
-    bench.assert_found_out(Fault::Stop, &["a check succeeded after the deadline"]).await;
+    bench.assert_detected(Fault::Stop, &["a check succeeded after the deadline"]).await;
 }
 
-/// Once, the processes told of their writes after they had made them, and a kill could hide a lost
-/// addition.
+/// Processes must log each write before they make it. Otherwise, a kill could hide a lost update.
 #[tokio::test(flavor = "multi_thread")]
-async fn killed_writers_that_nothing_excludes_are_found_out() {
-    let bench = Forgetful { apart: true, ..Forgetful::new("", |_| {}) };
+async fn killed_writers_without_mutual_exclusion_are_detected() {
+    let bench = Forgetful { isolated: true, ..Forgetful::new("", |_| {}) };
     let is_found = |_: &str, Report { faults, writes, .. }: &Report| {
         faults.kills > 0 && writes.lost > 0 && writes.refused > 0
     };
-    bench.until_found_out(Fault::Kill, is_found).await;
+    bench.until_detected(Fault::Kill, is_found).await;
 }

@@ -7,7 +7,7 @@ use leasehold_core::{Claim, Left};
 use crate::Bench;
 use crate::actor::{Actor, claim, note, share};
 
-pub(crate) async fn a_hold_takes_another_note_and_keeps_its_fence(bench: &dyn Bench) {
+pub(crate) async fn amending_the_note_keeps_the_fencing_token(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let hold = claim("k");
     let fence = alice.holds(&hold).await;
@@ -19,17 +19,17 @@ pub(crate) async fn a_hold_takes_another_note_and_keeps_its_fence(bench: &dyn Be
         assert!(alice.amend(&amended).await);
         assert!(alice.amend(&amended).await);
         let line = bob.inspect("k").await;
-        let [holder] = &line.holders[..] else { panic!("one holder: {line:?}") };
+        let [holder] = &line.holders[..] else { panic!("expected one holder: {line:?}") };
         assert_eq!((holder.claim, holder.fence), (Some(hold.id), Some(fence)));
         assert_eq!(holder.note.as_str(), text);
         assert_eq!(line.waiters.len(), 1, "{line:?}");
     }
-    assert_eq!(alice.holds(&hold).await, fence, "asking again gives the same fence");
+    assert_eq!(alice.holds(&hold).await, fence, "a retry changed the fencing token");
     assert_eq!(alice.leave(&hold).await, Left::Released);
     assert!(bob.until_held(&waiting).await > fence);
 }
 
-pub(crate) async fn a_writer_that_reads_on_lets_readers_in_without_a_gap(bench: &dyn Bench) {
+pub(crate) async fn amending_a_writer_to_a_reader_admits_readers(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [reader, late] = [share("k", 1, u32::MAX), share("k", 1, u32::MAX)];
     let [writer, next] = [share("k", u32::MAX, u32::MAX), share("k", u32::MAX, u32::MAX)];
@@ -41,7 +41,7 @@ pub(crate) async fn a_writer_that_reads_on_lets_readers_in_without_a_gap(bench: 
     assert!(alice.amend(&reads).await);
     assert!(bob.until_held(&reader).await > written);
     let line = (vec![writer.id, reader.id], vec![next.id, late.id]);
-    assert_eq!(bob.line("k").await, line, "a reader beside readers, and nobody overtakes");
+    assert_eq!(bob.line("k").await, line, "only the first reader should join");
     assert_eq!(alice.inspect("k").await.holders[0].units, 1);
     // Amending does not add units.
     assert!(alice.amend(&writer).await);
@@ -55,22 +55,22 @@ pub(crate) async fn a_writer_that_reads_on_lets_readers_in_without_a_gap(bench: 
     bob.until_held(&late).await;
 }
 
-pub(crate) async fn nobody_amends_what_they_do_not_hold(bench: &dyn Bench) {
+pub(crate) async fn only_a_holder_can_amend(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiting, unknown] = [claim("k"), claim("k"), claim("k")];
     alice.holds(&hold).await;
     bob.waits(&waiting).await;
     let changed = |claim: &Claim| claim.amended(note("changed"), NonZeroU32::MIN);
-    assert!(!bob.amend(&changed(&waiting)).await, "it waits");
-    assert!(!bob.amend(&changed(&unknown)).await, "it never entered");
+    assert!(!bob.amend(&changed(&waiting)).await, "the claim is only waiting");
+    assert!(!bob.amend(&changed(&unknown)).await, "the claim was never submitted");
     let mut elsewhere = changed(&hold);
     elsewhere.key = crate::actor::key("other");
-    assert!(!alice.amend(&elsewhere).await, "it holds another key");
+    assert!(!alice.amend(&elsewhere).await, "the hold is on a different key");
     let line = alice.inspect("k").await;
     let notes = line.holders.iter().chain(&line.waiters).map(|party| party.note.as_str());
     assert!(notes.into_iter().all(|text| text == "from the suite"), "{line:?}");
     assert_eq!(alice.leave(&hold).await, Left::Released);
-    assert!(!alice.amend(&changed(&hold)).await, "it was left");
-    assert_eq!(bob.line("k").await, (vec![waiting.id], vec![]), "and nothing came back");
+    assert!(!alice.amend(&changed(&hold)).await, "the claim was released");
+    assert_eq!(bob.line("k").await, (vec![waiting.id], vec![]), "the amendment revived the hold");
     assert_eq!(alice.line("other").await, (vec![], vec![]));
 }

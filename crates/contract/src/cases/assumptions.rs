@@ -10,7 +10,7 @@ use crate::needs::{Need, lacks};
 
 /// With a lease per claim, a repeated `enter` extends it. With a lease per session, a renewal
 /// extends even the claims that it does not list, which is why a late `enter` must be released.
-pub(crate) async fn a_lease_is_extended_as_its_scope_says(bench: &dyn Bench) {
+pub(crate) async fn a_lease_is_extended_according_to_its_scope(bench: &dyn Bench) {
     let bob = Actor::long_lived(bench).await;
     for seconds in [3, 6, 12, 24] {
         let (ttl, on) = (renewable_ttl(&*bob.store, seconds), format!("k{seconds}"));
@@ -39,43 +39,45 @@ pub(crate) async fn a_lease_is_extended_as_its_scope_says(bench: &dyn Bench) {
     panic!("this machine stalls too much to renew in time");
 }
 
-pub(crate) async fn renew_hold_tells_a_hold_from_an_ended_claim(bench: &dyn Bench) {
+pub(crate) async fn renew_hold_detects_a_released_claim(bench: &dyn Bench) {
     let [alice, bob] = [Actor::detached(bench).await, Actor::long_lived(bench).await];
     let (hold, other_handle) = (claim("k"), bench.handle());
     alice.holds(&hold).await;
-    let holds = async || other_handle.renew_hold(&alice.session, &hold).await.expect("responds");
+    let holds =
+        async || other_handle.renew_hold(&alice.session, &hold).await.expect("the request failed");
     assert!(holds().await);
     assert_eq!(alice.leave(&hold).await, Left::Released);
     assert!(!holds().await);
     bob.holds(&claim("k")).await;
 }
 
-pub(crate) async fn a_seal_needs_the_hold_and_may_be_repeated(bench: &dyn Bench) {
+pub(crate) async fn a_seal_requires_the_hold_and_is_idempotent(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let guarantees = alice.store.guarantees();
     if !guarantees.seals || !guarantees.has(Property::Records) {
         return lacks(Need::Seals);
     }
     let [ours, other] =
-        [b"ours", b"them"].map(|it| Record::new(it, LASTING_TTL).expect("a record"));
+        [b"ours", b"them"].map(|it| Record::new(it, LASTING_TTL).expect("invalid record"));
     let seal = async |actor: &Actor, claim, record| {
-        actor.store.seal(&actor.session, claim, record).await.expect("responds")
+        actor.store.seal(&actor.session, claim, record).await.expect("the request failed")
     };
     let [hold, stranger, next] = [(); 3].map(|()| claim("k"));
     alice.holds(&hold).await;
-    assert!(!seal(&bob, &stranger, &other).await, "it does not hold");
+    assert!(!seal(&bob, &stranger, &other).await, "the claim is not a holder");
     assert!(seal(&alice, &hold, &ours).await);
     let try_id = async || bob.tries(&claim("k").unless_recorded(true)).await;
-    assert!(matches!(try_id().await, Place::Refused(_)), "the record rejects an id");
+    assert!(matches!(try_id().await, Place::Refused(_)), "the record should reject the claim");
     bob.holds(&next).await;
-    assert!(seal(&alice, &hold, &ours).await, "the same request again");
-    assert!(!seal(&alice, &hold, &other).await, "another record");
+    assert!(seal(&alice, &hold, &ours).await, "repeating the seal should succeed");
+    assert!(!seal(&alice, &hold, &other).await, "sealed a different record");
     assert_eq!(bob.line("k").await.0, [next.id], "a repeated seal released the next holder");
-    let written = bob.store.read(&key("k")).await.expect("responds").written.expect("a record");
+    let written =
+        bob.store.read(&key("k")).await.expect("the request failed").written.expect("no record");
     assert_eq!(*written.value, *ours.value());
 
     let (provided, empty) = (Provided::Held(&bob.session, &next), Record::empty());
-    assert!(bob.store.write(&next.key, provided, &empty).await.expect("responds"));
+    assert!(bob.store.write(&next.key, provided, &empty).await.expect("the request failed"));
     bob.leave(&next).await;
-    assert!(matches!(try_id().await, Place::Held(_)), "an empty record rejects nothing");
+    assert!(matches!(try_id().await, Place::Held(_)), "an empty record blocked the claim");
 }

@@ -69,7 +69,7 @@ pub(crate) async fn rule_6_a_dropped_enter_alone_lasts_one_ttl_at_most(bench: &d
     while dropped.next().await.is_some() {}
 }
 
-pub(crate) async fn a_dropped_enter_can_be_asked_again(bench: &dyn Bench) {
+pub(crate) async fn a_dropped_enter_can_be_retried(bench: &dyn Bench) {
     let alice = Actor::long_lived(bench).await;
     for polls in 0..MAX_POLLS {
         let k = format!("{polls}");
@@ -78,14 +78,18 @@ pub(crate) async fn a_dropped_enter_can_be_asked_again(bench: &dyn Bench) {
         let first = dropped_after(polls, first).await;
         let fence = alice.until_held(&hold).await;
         if let Some(answer) = first {
-            assert_eq!(answer.expect("answers"), Place::Held(fence), "one grant, found again");
+            assert_eq!(
+                answer.expect("the request failed"),
+                Place::Held(fence),
+                "the retry got a new grant"
+            );
         }
-        assert_eq!(alice.line(&k).await, (vec![hold.id], vec![]), "one claim, not two");
+        assert_eq!(alice.line(&k).await, (vec![hold.id], vec![]), "duplicate claim");
         assert_eq!(alice.leave(&hold).await, Left::Released);
     }
 }
 
-pub(crate) async fn a_dropped_leave_can_be_asked_again(bench: &dyn Bench) {
+pub(crate) async fn a_dropped_leave_can_be_retried(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     for polls in 0..MAX_POLLS {
         let k = format!("{polls}");
@@ -98,7 +102,7 @@ pub(crate) async fn a_dropped_leave_can_be_asked_again(bench: &dyn Bench) {
     }
 }
 
-pub(crate) async fn a_dropped_wait_is_not_deaf_afterwards(bench: &dyn Bench) {
+pub(crate) async fn a_dropped_wait_does_not_lose_the_next_wakeup(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     for polls in 0..MAX_POLLS {
         let k = format!("{polls}");
@@ -137,19 +141,20 @@ pub(crate) async fn other_dropped_calls_leave_the_store_usable(bench: &dyn Bench
         closing.close().await;
         bob.holds(&claim(&k)).await;
     }
-    assert_eq!(alice.store.keys("k").await.expect("lists"), vec![key("k")]);
+    assert_eq!(alice.store.keys("k").await.expect("failed to list"), vec![key("k")]);
 }
 
 /// A runtime that is shutting down runs no new tasks. A request must not keep restarting server
-/// discovery then, or the program hangs on exit.
-pub(crate) async fn a_request_does_not_keep_its_runtime_from_ending(bench: &dyn Bench) {
+/// discovery then, or the process hangs on exit.
+pub(crate) async fn a_request_does_not_block_runtime_shutdown(bench: &dyn Bench) {
     let store = bench.handle();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
-    let runtime = runtime.worker_threads(2).enable_all().build().expect("a runtime");
+    let runtime =
+        runtime.worker_threads(2).enable_all().build().expect("failed to build a runtime");
     let ((begins, begun), (task, ended)) = (oneshot::channel(), oneshot::channel::<()>());
     runtime.spawn(async move {
         let _task = task;
-        begins.send(()).expect("the test waits");
+        begins.send(()).expect("the receiver was dropped");
         // Meanwhile, the runtime's other thread cancels all tasks.
         while !spawn(pending::<()>()).is_finished() {
             thread::yield_now();
@@ -157,7 +162,7 @@ pub(crate) async fn a_request_does_not_keep_its_runtime_from_ending(bench: &dyn 
         // A session's background task sends requests the same way.
         let _ = unconstrained(store.inspect(&key("k"))).await;
     });
-    soon("the task", begun).await.expect("it runs");
+    soon("the task", begun).await.expect("the task failed");
     runtime.shutdown_background();
-    soon("the end of the task", ended).await.expect_err("it is dropped");
+    soon("the task to exit", ended).await.expect_err("the task should be dropped");
 }

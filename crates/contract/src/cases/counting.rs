@@ -6,7 +6,7 @@ use leasehold_core::{Enter, Left};
 use crate::Bench;
 use crate::actor::{Actor, claim, share, short_ttl, spawn, until};
 
-pub(crate) async fn a_semaphore_admits_its_limit_and_does_not_overtake(bench: &dyn Bench) {
+pub(crate) async fn a_semaphore_admits_its_limit_in_fifo_order(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [one, two] = [share("k", 1, 3), share("k", 2, 3)];
     alice.holds(&one).await;
@@ -25,7 +25,7 @@ pub(crate) async fn a_semaphore_admits_its_limit_and_does_not_overtake(bench: &d
     bob.until_held(&small).await;
 }
 
-pub(crate) async fn readers_share_and_a_writer_is_alone(bench: &dyn Bench) {
+pub(crate) async fn readers_share_and_a_writer_is_exclusive(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let reader = || share("k", 1, u32::MAX);
     let [first, second, writer, late] =
@@ -37,28 +37,28 @@ pub(crate) async fn readers_share_and_a_writer_is_alone(bench: &dyn Bench) {
     assert_eq!(bob.line("k").await, (vec![second.id], vec![writer.id, late.id]));
     bob.leave(&second).await;
     let written = bob.until_held(&writer).await;
-    assert!(written > read, "a writer's fence exceeds those of all earlier readers");
+    assert!(written > read, "a writer's fencing token must exceed those of earlier readers");
     assert_eq!(bob.line("k").await, (vec![writer.id], vec![late.id]));
     bob.leave(&writer).await;
     assert!(alice.until_held(&late).await > written);
 }
 
-pub(crate) async fn a_lapsed_reader_frees_the_writer(bench: &dyn Bench) {
+pub(crate) async fn an_expired_reader_unblocks_the_writer(bench: &dyn Bench) {
     let bob = Actor::long_lived(bench).await;
     let reader = || share("k", 1, u32::MAX);
     let _lapsing = Actor::with_expiring_hold(bench, short_ttl(&*bob.store), reader).await;
-    let living = reader();
-    bob.holds(&living).await;
+    let live = reader();
+    bob.holds(&live).await;
     let writer = share("k", u32::MAX, u32::MAX);
     bob.waits(&writer).await;
-    until("one reader lapses", || async { bob.line("k").await.0.len() < 2 }).await;
+    until("one reader expires", || async { bob.line("k").await.0.len() < 2 }).await;
     bob.waits(&writer).await;
-    assert_eq!(bob.line("k").await, (vec![living.id], vec![writer.id]), "one reader lives");
-    bob.leave(&living).await;
+    assert_eq!(bob.line("k").await, (vec![live.id], vec![writer.id]), "wrong reader expired");
+    bob.leave(&live).await;
     bob.until_held(&writer).await;
 }
 
-pub(crate) async fn claims_that_disagree_on_the_limit_are_refused(bench: &dyn Bench) {
+pub(crate) async fn claims_with_a_different_limit_are_rejected(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [five, waiting] = [share("k", 3, 5), share("k", 4, 5)];
     alice.holds(&five).await;
@@ -66,10 +66,10 @@ pub(crate) async fn claims_that_disagree_on_the_limit_are_refused(bench: &dyn Be
     // A claim that would fit, a claim that would not fit, and a mutex.
     for other in [share("k", 1, 7), share("k", 3, 3), claim("k")] {
         for enter in [Enter::Try, Enter::Wait] {
-            let error = bob.enter(&other, enter).await.expect_err("they have to agree");
+            let error = bob.enter(&other, enter).await.expect_err("the limits differ");
             assert_eq!(error.kind(), ErrorKind::Disagrees, "{error}");
             assert_eq!(error.effect(), Effect::None, "{error}");
-            assert!(!error.is_transient(), "asking again does not help");
+            assert!(!error.is_transient(), "the error should be permanent");
             let said = error.to_string();
             let own = match other.limit() {
                 1 => "as a mutex".to_owned(),
@@ -78,7 +78,7 @@ pub(crate) async fn claims_that_disagree_on_the_limit_are_refused(bench: &dyn Be
             assert!(said.contains("with 5 slots") && said.contains(&own), "{said}");
         }
     }
-    assert_eq!(bob.line("k").await, (vec![five.id], vec![waiting.id]), "nothing is left of them");
+    assert_eq!(bob.line("k").await, (vec![five.id], vec![waiting.id]), "a rejected claim stayed");
     // The limits are compared only when a claim enters.
     alice.leave(&five).await;
     bob.until_held(&waiting).await;
@@ -88,13 +88,13 @@ pub(crate) async fn claims_that_disagree_on_the_limit_are_refused(bench: &dyn Be
     let mutex = claim("m");
     alice.holds(&mutex).await;
     for enter in [Enter::Try, Enter::Wait] {
-        let error = bob.enter(&share("m", 1, 3), enter).await.expect_err("a mutex is there");
+        let error = bob.enter(&share("m", 1, 3), enter).await.expect_err("the key is a mutex");
         assert_eq!(error.kind(), ErrorKind::Disagrees, "{error}");
     }
     assert_eq!(bob.line("m").await, (vec![mutex.id], vec![]));
 }
 
-pub(crate) async fn a_mutex_is_a_writer_by_another_name(bench: &dyn Bench) {
+pub(crate) async fn a_mutex_is_treated_as_a_writer(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [reader, late] = [share("k", 1, u32::MAX), share("k", 1, u32::MAX)];
     let [mutex, writer] = [claim("k"), share("k", u32::MAX, u32::MAX)];
@@ -116,7 +116,7 @@ pub(crate) async fn a_mutex_is_a_writer_by_another_name(bench: &dyn Bench) {
     bob.refused(&claim("k")).await;
 }
 
-pub(crate) async fn a_semaphore_of_a_hundred_never_exceeds_its_limit(bench: &dyn Bench) {
+pub(crate) async fn a_hundred_contenders_never_exceed_a_semaphore(bench: &dyn Bench) {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -140,7 +140,7 @@ pub(crate) async fn a_semaphore_of_a_hundred_never_exceeds_its_limit(bench: &dyn
         }));
     }
     for task in tasks {
-        task.await.expect("a contender ends well");
+        task.await.expect("a contender failed");
     }
     assert_eq!(probe.line("k").await, (vec![], vec![]));
 }

@@ -13,9 +13,9 @@ use crate::Bench;
 use crate::actor::{Actor, LASTING_TTL, assert_time_left, claim, key, note, terms, until};
 use leasehold_torture::history::{self, Held};
 
-pub(crate) async fn one_holds_and_the_other_is_told_by_whom(bench: &dyn Bench) {
+pub(crate) async fn a_rejected_claim_names_the_holder(bench: &dyn Bench) {
     let store = bench.handle();
-    let session = store.open(&terms(LASTING_TTL, "alice on host 7")).await.expect("opens");
+    let session = store.open(&terms(LASTING_TTL, "alice on host 7")).await.expect("failed to open");
     let alice = Actor::of(store, session);
     let bob = Actor::long_lived(bench).await;
     let mut hold = claim("k");
@@ -23,8 +23,8 @@ pub(crate) async fn one_holds_and_the_other_is_told_by_whom(bench: &dyn Bench) {
     let fence = alice.holds(&hold).await;
 
     for ahead in [bob.refused(&claim("k")).await, bob.waits(&claim("k")).await] {
-        let holder = ahead.holder.expect("somebody holds");
-        assert!(!ahead.foreign, "the holder is of leasehold");
+        let holder = ahead.holder.expect("the key has no holder");
+        assert!(!ahead.foreign, "the holder is reported as foreign");
         assert_eq!(holder.claim, Some(hold.id));
         assert_eq!(holder.owner.as_str(), "alice on host 7");
         assert_eq!(holder.note.as_str(), "rebuilding the index");
@@ -34,18 +34,21 @@ pub(crate) async fn one_holds_and_the_other_is_told_by_whom(bench: &dyn Bench) {
     }
 }
 
-pub(crate) async fn a_refused_try_leaves_nothing(bench: &dyn Bench) {
+pub(crate) async fn a_rejected_try_lock_leaves_no_state(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let hold = claim("k");
     alice.holds(&hold).await;
     let attempt = claim("k");
     bob.refused(&attempt).await;
 
-    assert_eq!(alice.line("k").await, (vec![hold.id], vec![]), "the try does not stand in line");
+    assert_eq!(alice.line("k").await, (vec![hold.id], vec![]), "the try-lock joined the queue");
     assert_eq!(bob.leave(&attempt).await, Left::Gone);
     assert_eq!(alice.leave(&hold).await, Left::Released);
-    assert_eq!(alice.line("k").await, (vec![], vec![]), "nobody was granted");
-    assert!(alice.store.keys("").await.expect("lists").is_empty(), "the key is forgotten");
+    assert_eq!(alice.line("k").await, (vec![], vec![]), "the rejected claim was granted");
+    assert!(
+        alice.store.keys("").await.expect("failed to list").is_empty(),
+        "the key is still listed"
+    );
 }
 
 pub(crate) async fn a_hundred_contenders_hold_one_at_a_time(bench: &dyn Bench) {
@@ -77,7 +80,7 @@ async fn contend(store: Arc<dyn Store>, turns: usize) -> Vec<Held> {
     holds
 }
 
-pub(crate) async fn two_claims_of_one_session_are_two(bench: &dyn Bench) {
+pub(crate) async fn claims_in_one_session_exclude_each_other(bench: &dyn Bench) {
     let alice = Actor::long_lived(bench).await;
     let [first, second] = [claim("k"), claim("k")];
     let fence = alice.holds(&first).await;
@@ -87,8 +90,8 @@ pub(crate) async fn two_claims_of_one_session_are_two(bench: &dyn Bench) {
     // A store without a queue does not track waiters.
     let stood =
         if alice.store.guarantees().has(Property::Line) { Left::Withdrawn } else { Left::Gone };
-    assert_eq!(alice.leave(&second).await, stood, "the second never held");
-    assert_eq!(alice.tries(&first).await, Place::Held(fence), "the first still does");
+    assert_eq!(alice.leave(&second).await, stood, "the second claim was granted");
+    assert_eq!(alice.tries(&first).await, Place::Held(fence), "the first claim was lost");
     alice.waits(&second).await;
     assert_eq!(alice.leave(&first).await, Left::Released);
     assert!(alice.until_held(&second).await > fence);
@@ -101,19 +104,19 @@ pub(crate) async fn keys_do_not_exclude_each_other(bench: &dyn Bench) {
     }
 }
 
-pub(crate) async fn rule_8_a_ttl_below_the_minimum_is_refused_by_name(bench: &dyn Bench) {
+pub(crate) async fn rule_8_a_ttl_below_the_minimum_is_rejected(bench: &dyn Bench) {
     let store = bench.handle();
     let min = store.guarantees().min_ttl;
     for ttl in [Duration::ZERO, min.saturating_sub(Duration::from_nanos(1))] {
-        let error = store.open(&terms(ttl, "hasty")).await.expect_err("too short a TTL");
+        let error = store.open(&terms(ttl, "hasty")).await.expect_err("the TTL is too short");
         assert_eq!(error.kind(), leasehold::ErrorKind::Invalid, "{error}");
         assert_eq!(error.store(), Some(store.to_string().as_str()), "{error}");
-        assert!(error.to_string().contains(&format!("{min:?}")), "says the least TTL: {error}");
+        assert!(error.to_string().contains(&format!("{min:?}")), "the minimum is missing: {error}");
     }
     // Requests time out within the TTL, which may be too short on a busy machine.
     let opens = || async {
         let opened = store.open(&terms(min, "at the limit")).await;
         opened.inspect_err(|error| assert!(error.is_transient(), "{error}")).is_ok()
     };
-    until("a session with the minimum itself", opens).await;
+    until("a session opens with the minimum TTL", opens).await;
 }

@@ -9,7 +9,7 @@ use crate::Bench;
 use crate::actor::{Actor, claim, rounds, share, short_ttl, soon, spawn};
 use crate::needs::{Need, lacks};
 
-pub(crate) async fn rule_5_fences_grow_through_every_way_a_hold_ends(bench: &dyn Bench) {
+pub(crate) async fn rule_5_fences_increase_however_a_hold_ends(bench: &dyn Bench) {
     let alice = Actor::long_lived(bench).await;
     let mut fences = Vec::new();
     for _ in 0..2 {
@@ -19,7 +19,7 @@ pub(crate) async fn rule_5_fences_grow_through_every_way_a_hold_ends(bench: &dyn
 
         let revoked = claim("k");
         fences.push(alice.holds(&revoked).await);
-        assert!(alice.store.revoke(&revoked.key, &revoked.id).await.expect("revokes"));
+        assert!(alice.store.revoke(&revoked.key, &revoked.id).await.expect("failed to revoke"));
 
         let (severed, fence) = alice.until_free("k").await;
         fences.push(fence);
@@ -39,7 +39,7 @@ pub(crate) async fn rule_5_fences_grow_through_every_way_a_hold_ends(bench: &dyn
     assert!(fences.is_sorted_by(|a, b| a < b), "{fences:?}");
 }
 
-pub(crate) async fn rule_5_fences_grow_through_hand_overs(bench: &dyn Bench) {
+pub(crate) async fn rule_5_fences_increase_across_handoffs(bench: &dyn Bench) {
     let actors = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let mut hold = claim("k");
     let mut fence = actors[0].holds(&hold).await;
@@ -54,7 +54,7 @@ pub(crate) async fn rule_5_fences_grow_through_hand_overs(bench: &dyn Bench) {
     }
 }
 
-pub(crate) async fn rule_5_fences_grow_through_reopening(bench: &dyn Bench) {
+pub(crate) async fn rule_5_fences_increase_across_reopening(bench: &dyn Bench) {
     let mut last = Fence::new(0);
     for _ in 0..5 {
         // All earlier handles are gone, so only the service's own data matters.
@@ -68,7 +68,7 @@ pub(crate) async fn rule_5_fences_grow_through_reopening(bench: &dyn Bench) {
     }
 }
 
-pub(crate) async fn rule_5_fences_grow_through_a_restart_of_the_server(bench: &dyn Bench) {
+pub(crate) async fn rule_5_fences_increase_across_server_restarts(bench: &dyn Bench) {
     let Some(server) = bench.server() else { return lacks(Need::Server) };
     let mut last = Fence::new(0);
     for round in 0..3 {
@@ -113,10 +113,10 @@ pub(crate) async fn rule_5_fences_of_concurrent_grants_are_unique(bench: &dyn Be
     }
     let mut seen = BTreeSet::new();
     for task in tasks {
-        let fences = soon("grants", task).await.expect("ends well");
-        assert!(fences.is_sorted_by(|a, b| a < b), "one after the other: {fences:?}");
+        let fences = soon("grants", task).await.expect("the task failed");
+        assert!(fences.is_sorted_by(|a, b| a < b), "not increasing: {fences:?}");
         for fence in fences {
-            assert!(seen.insert(fence), "{fence:?} was given twice");
+            assert!(seen.insert(fence), "{fence:?} was issued twice");
         }
     }
     assert_eq!(seen.len(), 4 * each);

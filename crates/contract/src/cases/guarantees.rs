@@ -10,7 +10,7 @@ use crate::Bench;
 use crate::actor::{Actor, LASTING_TTL, claim, poll_pause, soon};
 use crate::needs::{Need, lacks};
 
-pub(crate) async fn what_is_demanded_is_there_or_all_of_it_that_is_not_is_named(bench: &dyn Bench) {
+pub(crate) async fn a_demand_names_every_missing_property(bench: &dyn Bench) {
     // Some properties are only known after connecting.
     let store = Actor::long_lived(bench).await.store;
     let has = store.guarantees().properties;
@@ -18,11 +18,15 @@ pub(crate) async fn what_is_demanded_is_there_or_all_of_it_that_is_not_is_named(
         let store = Arc::clone(&store);
         Client::builder().shared_store(store).ttl(LASTING_TTL).demand(properties).build()
     };
-    let client = demand(has).expect("it has what it says that it has");
-    drop(soon("free", client.mutex("k").expect("a mutex").lock()).await.expect("connected too"));
+    let client = demand(has).expect("the store lacks a declared property");
+    drop(
+        soon("the lock", client.mutex("k").expect("invalid mutex").lock())
+            .await
+            .expect("a demand failed after connecting"),
+    );
     let lacks = Property::ALL.into_iter().collect::<Properties>() - has;
-    assert!(!lacks.is_empty(), "no store has everything: is this one's list true?");
-    let error = demand(has | lacks).expect_err("it lacks some");
+    assert!(!lacks.is_empty(), "no store has every property, so this store's list is wrong");
+    let error = demand(has | lacks).expect_err("the store lacks some properties");
     assert_eq!(error.kind(), ErrorKind::Unsupported, "{error}");
     assert_eq!(error.store(), Some(store.to_string().as_str()), "{error}");
     let said = error.to_string();
@@ -32,9 +36,7 @@ pub(crate) async fn what_is_demanded_is_there_or_all_of_it_that_is_not_is_named(
     }
 }
 
-pub(crate) async fn a_hold_outlives_a_crash_of_the_server_where_that_is_promised(
-    bench: &dyn Bench,
-) {
+pub(crate) async fn a_hold_survives_a_server_crash_if_guaranteed(bench: &dyn Bench) {
     let alice = Actor::long_lived(bench).await;
     let hold = claim("k");
     let fence = alice.holds(&hold).await;
@@ -60,8 +62,8 @@ pub(crate) async fn a_hold_outlives_a_crash_of_the_server_where_that_is_promised
     });
     assert_eq!(renewed.await, Renewed::Extended { lost: vec![] });
     let bob = Actor::long_lived(bench).await;
-    let place = bob.enter(&claim("k"), Enter::Try).await.expect("answers");
+    let place = bob.enter(&claim("k"), Enter::Try).await.expect("the request failed");
     assert!(matches!(place, Place::Refused(_)), "{place:?}");
-    let place = alice.enter(&hold, Enter::Wait).await.expect("answers");
-    assert_eq!(place, Place::Held(fence), "the very grant");
+    let place = alice.enter(&hold, Enter::Wait).await.expect("the request failed");
+    assert_eq!(place, Place::Held(fence), "the grant changed");
 }

@@ -38,7 +38,7 @@ fn hostile() -> Vec<String> {
     keys
 }
 
-pub(crate) async fn hostile_keys_are_keys_like_any_other(bench: &dyn Bench) {
+pub(crate) async fn keys_with_special_characters_are_distinct(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let keys = hostile();
     let holds: Vec<_> = keys.iter().map(|text| claim(text)).collect();
@@ -48,10 +48,10 @@ pub(crate) async fn hostile_keys_are_keys_like_any_other(bench: &dyn Bench) {
         fences.push(alice.holds(hold).await);
     }
     let mut listed: Vec<String> = Vec::new();
-    for found in alice.store.keys("").await.expect("lists") {
+    for found in alice.store.keys("").await.expect("failed to list") {
         listed.push(found.as_str().to_owned());
     }
-    assert_eq!(listed, keys, "all are listed, verbatim and in the order of their bytes");
+    assert_eq!(listed, keys, "keys must be listed verbatim and in byte order");
     let waiters: Vec<_> = keys.iter().map(|text| claim(text)).collect();
     for (hold, waiter) in holds.iter().zip(&waiters) {
         let ahead = bob.waits(waiter).await;
@@ -77,14 +77,14 @@ pub(crate) async fn keys_are_listed_by_literal_prefix(bench: &dyn Bench) {
     for prefix in
         ["", "a", "*", "[a", "\\", "{", "%", "_", "'", "leasehold:", "none of them", "é", "e"]
     {
-        let listed = alice.store.keys(prefix).await.expect("lists");
+        let listed = alice.store.keys(prefix).await.expect("failed to list");
         let expected: Vec<Key> =
             keys.iter().filter(|text| text.starts_with(prefix)).map(|text| key(text)).collect();
-        assert_eq!(listed, expected, "beginning with {prefix:?}");
+        assert_eq!(listed, expected, "prefix {prefix:?}");
     }
 }
 
-pub(crate) async fn a_name_that_the_store_keeps_for_itself_is_refused_or_free(bench: &dyn Bench) {
+pub(crate) async fn a_reserved_key_is_rejected_or_works_normally(bench: &dyn Bench) {
     let alice = Actor::long_lived(bench).await;
     for text in ["leasehold:{x}:meta:k", "leasehold:{7wo}:line:k", "leasehold:{}:wait:k"] {
         let hold = claim(text);
@@ -103,13 +103,15 @@ pub(crate) async fn a_name_that_the_store_keeps_for_itself_is_refused_or_free(be
     }
 }
 
-pub(crate) async fn owners_and_notes_come_back_verbatim(bench: &dyn Bench) {
+pub(crate) async fn owners_and_notes_round_trip_verbatim(bench: &dyn Bench) {
     let texts = ["", "plain", "'; DROP TABLE x;--", "\u{1b}[2J\n\t\"{}\\", "👩‍🔧 鍵", "a:b,c=d|e%00"];
     let longest = "n".repeat(Note::MAX_BYTES);
     for (n, text) in texts.into_iter().chain([longest.as_str()]).enumerate() {
         let store = bench.handle();
-        let session =
-            store.open(&crate::actor::terms(crate::actor::LASTING_TTL, text)).await.expect("opens");
+        let session = store
+            .open(&crate::actor::terms(crate::actor::LASTING_TTL, text))
+            .await
+            .expect("failed to open");
         let actor = Actor::of(store, session);
         let k = format!("{n}");
         let mut hold = claim(&k);
@@ -138,7 +140,7 @@ pub(crate) async fn five_thousand_keys_at_once(bench: &dyn Bench) {
             assert!(!is_lost(&renewed, hold), "{renewed:?}");
         }
     }
-    let listed = soon("a list of thousands", alice.store.keys("job/")).await.expect("lists");
+    let listed = soon("the key listing", alice.store.keys("job/")).await.expect("failed to list");
     assert!(listed.iter().eq(holds.iter().map(|hold| &hold.key)), "{} listed", listed.len());
     let distinct: BTreeSet<&Key> = listed.iter().collect();
     assert_eq!(distinct.len(), KEYS);

@@ -21,8 +21,8 @@ pub(crate) async fn twenty_waiters_are_served_in_order(bench: &dyn Bench) {
     let keeps_line = actors[0].store.guarantees().has(Property::Line);
     for (n, waiter) in waiters.iter().enumerate() {
         let ahead = actors[n % 2].waits(waiter).await;
-        let rank = keeps_line.then(|| u32::try_from(n).expect("small"));
-        assert_eq!(ahead.rank, rank, "the place of number {n}");
+        let rank = keeps_line.then(|| u32::try_from(n).expect("too large"));
+        assert_eq!(ahead.rank, rank, "the position of waiter {n}");
     }
     if !keeps_line {
         // Without a queue, the order is arbitrary.
@@ -42,7 +42,7 @@ pub(crate) async fn twenty_waiters_are_served_in_order(bench: &dyn Bench) {
     }
 }
 
-pub(crate) async fn asking_again_keeps_the_place_and_the_fence(bench: &dyn Bench) {
+pub(crate) async fn a_retry_keeps_its_position_and_fencing_token(bench: &dyn Bench) {
     let [alice, bob, carol] = [
         Actor::long_lived(bench).await,
         Actor::long_lived(bench).await,
@@ -51,21 +51,21 @@ pub(crate) async fn asking_again_keeps_the_place_and_the_fence(bench: &dyn Bench
     let [hold, second, third] = [claim("k"), claim("k"), claim("k")];
     let fence = alice.holds(&hold).await;
     for enter in [Enter::Try, Enter::Wait, Enter::Try] {
-        let again = alice.enter(&hold, enter).await.expect("answers");
-        assert_eq!(again, Place::Held(fence), "the same grant, not another");
+        let again = alice.enter(&hold, enter).await.expect("the request failed");
+        assert_eq!(again, Place::Held(fence), "a retry got a new grant");
     }
     let places = [bob.waits(&second).await.rank, carol.waits(&third).await.rank];
     for _ in 0..3 {
         assert_eq!(bob.waits(&second).await.rank, places[0]);
         assert_eq!(carol.waits(&third).await.rank, places[1]);
     }
-    assert_eq!(alice.leave(&hold).await, Left::Released, "one leave ends it, however often asked");
+    assert_eq!(alice.leave(&hold).await, Left::Released, "one release should be enough");
     assert_eq!(alice.leave(&hold).await, Left::Gone);
     bob.until_held(&second).await;
     carol.waits(&third).await;
 }
 
-pub(crate) async fn leaving_the_line_keeps_the_order_of_the_others(bench: &dyn Bench) {
+pub(crate) async fn leaving_the_queue_keeps_the_other_waiters_in_order(bench: &dyn Bench) {
     let alice = Actor::long_lived(bench).await;
     let bob = Actor::long_lived(bench).await;
     let [hold, first, second, third] = [claim("k"), claim("k"), claim("k"), claim("k")];
@@ -74,7 +74,7 @@ pub(crate) async fn leaving_the_line_keeps_the_order_of_the_others(bench: &dyn B
         bob.waits(waiter).await;
     }
     if !bob.store.guarantees().has(Property::Line) {
-        assert_eq!(bob.line("k").await.1, vec![], "no line is kept, and none is shown");
+        assert_eq!(bob.line("k").await.1, vec![], "a store without a queue listed waiters");
         return lacks(Need::Line);
     }
     assert_eq!(bob.leave(&second).await, Left::Withdrawn);
@@ -85,7 +85,7 @@ pub(crate) async fn leaving_the_line_keeps_the_order_of_the_others(bench: &dyn B
     assert_eq!(bob.line("k").await, (vec![third.id], vec![]));
 }
 
-pub(crate) async fn a_hand_over_wakes_the_waiter(bench: &dyn Bench) {
+pub(crate) async fn a_release_wakes_the_waiter(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     for _ in 0..10 {
         let [hold, waiter] = [claim("k"), claim("k")];
@@ -96,19 +96,19 @@ pub(crate) async fn a_hand_over_wakes_the_waiter(bench: &dyn Bench) {
         // Spurious wake-ups are allowed, but the release must cause one.
         let early = tokio::time::timeout(Duration::from_millis(20), &mut woken).await;
         assert_eq!(alice.leave(&hold).await, Left::Released);
-        let told = match early {
+        let notified = match early {
             Ok(_) => bob.woken(&waiter).await,
             Err(_) => woken.await,
         };
         let fence = bob.until_held(&waiter).await;
-        if let Some(said) = told {
-            assert_eq!(said, fence, "what was told is what is");
+        if let Some(announced) = notified {
+            assert_eq!(announced, fence, "the notification had a different token");
         }
         assert_eq!(bob.leave(&waiter).await, Left::Released);
     }
 }
 
-pub(crate) async fn a_change_before_the_wait_began_is_not_slept_through(bench: &dyn Bench) {
+pub(crate) async fn a_notification_before_the_wait_is_not_lost(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiter] = [claim("k"), claim("k")];
     alice.holds(&hold).await;
@@ -119,7 +119,7 @@ pub(crate) async fn a_change_before_the_wait_began_is_not_slept_through(bench: &
     bob.until_held(&waiter).await;
 }
 
-pub(crate) async fn an_impatient_waiter_can_be_woken_again_and_again(bench: &dyn Bench) {
+pub(crate) async fn a_waiter_is_woken_after_many_timed_out_waits(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiter] = [claim("k"), claim("k")];
     alice.holds(&hold).await;
@@ -132,9 +132,9 @@ pub(crate) async fn an_impatient_waiter_can_be_woken_again_and_again(bench: &dyn
     bob.until_held(&waiter).await;
 }
 
-pub(crate) async fn the_line_is_seen_as_it_is(bench: &dyn Bench) {
+pub(crate) async fn inspect_reports_holders_and_waiters(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
-    assert_eq!(alice.inspect("k").await, Line::default(), "nobody yet");
+    assert_eq!(alice.inspect("k").await, Line::default(), "the queue should be empty");
     let [hold, waiter] = [claim("k"), claim("k")];
     let fence = alice.holds(&hold).await;
     bob.waits(&waiter).await;
@@ -151,54 +151,58 @@ pub(crate) async fn the_line_is_seen_as_it_is(bench: &dyn Bench) {
         assert_eq!((waiting.claim, waiting.fence), (Some(waiter.id), None));
         assert_eq!((waiting.owner.as_str(), waiting.note.as_str()), ("an actor", "from the suite"));
     } else {
-        assert_eq!(line.waiters, vec![], "no line is kept, and none is shown");
+        assert_eq!(line.waiters, vec![], "a store without a queue listed waiters");
     }
-    let keys = alice.store.keys("").await.expect("lists");
+    let keys = alice.store.keys("").await.expect("failed to list");
     assert_eq!(keys, vec![key("k")]);
 }
 
-pub(crate) async fn the_head_of_a_line_counts_the_others(bench: &dyn Bench) {
+pub(crate) async fn head_counts_the_omitted_waiters(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     alice.holds(&claim("k")).await;
     for _ in 0..3 {
         bob.waits(&claim("k")).await;
     }
     let whole = bob.inspect("k").await;
-    let head = bob.store.head(&key("k"), 1).await.expect("answers");
+    let head = bob.store.head(&key("k"), 1).await.expect("the request failed");
     assert_eq!(head.more_waiters, whole.waiters.len().saturating_sub(1));
     assert_eq!((head.line.holders.len(), head.more_holders), (1, 0));
     let first = |line: &Line| line.waiters.first().map(|waiter| waiter.claim);
     assert_eq!((first(&head.line), head.line.waiters.len() <= 1), (first(&whole), true));
-    let all = bob.store.head(&key("k"), usize::MAX).await.expect("answers");
+    let all = bob.store.head(&key("k"), usize::MAX).await.expect("the request failed");
     assert_eq!((all.line.waiters.len(), all.more_waiters), (whole.waiters.len(), 0));
 }
 
-pub(crate) async fn only_lines_with_waiters_are_read_for_a_reason(bench: &dyn Bench) {
+pub(crate) async fn why_reads_only_queues_with_waiters(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     for free in ["a", "b", "c", "k"] {
         alice.holds(&claim(free)).await;
     }
     bob.waits(&claim("k")).await;
     let (chaos, carol) = chaos_client(bench, LASTING_TTL);
-    let why = carol.why("a", "").await.expect("answers");
+    let why = carol.why("a", "").await.expect("the request failed");
     assert_eq!(why.links.len(), 1);
     // A store may also list keys that have no waiters.
-    let mut awaited = bob.store.awaited("").await.expect("answers");
+    let mut awaited = bob.store.awaited("").await.expect("the request failed");
     assert!(awaited.contains(&key("k")) || !bob.store.guarantees().has(Property::Line));
     awaited.retain(|other| *other != key("a"));
     let guarantees = bob.store.guarantees();
     let notices = usize::from(guarantees.has(Property::Line) && guarantees.has(Property::Counting));
     let expected = 1 + awaited.len() + notices;
-    assert_eq!(chaos.count(Call::Inspect), expected, "its line, those of these, and k's notices");
+    assert_eq!(
+        chaos.count(Call::Inspect),
+        expected,
+        "expected reads of the key, the awaited keys and the notices"
+    );
 }
 
-pub(crate) async fn a_waiter_is_renewed_only_where_it_stands_in_line(bench: &dyn Bench) {
+pub(crate) async fn a_waiter_is_renewed_only_if_the_store_queues_it(bench: &dyn Bench) {
     let bob = Actor::long_lived(bench).await;
     let hold = claim("k");
     bob.holds(&hold).await;
     let chaos = Chaos::new(bench.handle());
     let ttl = short_ttl(&chaos);
-    let mutex = client(Arc::new(chaos.clone()), ttl).mutex("k").expect("a mutex");
+    let mutex = client(Arc::new(chaos.clone()), ttl).mutex("k").expect("invalid mutex");
     let waiting = spawn(async move { mutex.lock().await });
     if chaos.guarantees().has(Property::Line) || chaos.guarantees().lease == LeaseScope::Session {
         soon("a renewal", chaos.arrived(Call::Renew, 1)).await;
@@ -206,9 +210,9 @@ pub(crate) async fn a_waiter_is_renewed_only_where_it_stands_in_line(bench: &dyn
         // The store does not track the waiter, so a renewal would report the claim as lost.
         // sleep: longer than the TTL, to catch any renewal.
         tokio::time::sleep(ttl * 6 / 5).await;
-        soon("it asks again instead", chaos.arrived(Call::Enter, 2)).await;
-        assert_eq!(chaos.count(Call::Renew), 0, "nothing is there to be renewed");
+        soon("a second attempt", chaos.arrived(Call::Enter, 2)).await;
+        assert_eq!(chaos.count(Call::Renew), 0, "a waiter without a queue was renewed");
     }
     bob.leave(&hold).await;
-    drop(soon("a lock", waiting).await.expect("no panic").expect("locks"));
+    drop(soon("a lock", waiting).await.expect("panicked").expect("failed to lock"));
 }

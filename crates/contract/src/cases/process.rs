@@ -30,9 +30,9 @@ impl Worker {
         let mut child = tokio::process::Command::from(command)
             .kill_on_drop(true)
             .spawn()
-            .expect("a worker process starts");
-        let input = child.stdin.take().expect("piped");
-        let lines = BufReader::new(child.stdout.take().expect("piped")).lines();
+            .expect("failed to start a worker");
+        let input = child.stdin.take().expect("no pipe");
+        let lines = BufReader::new(child.stdout.take().expect("no pipe")).lines();
         Self { child, input, lines }
     }
 
@@ -42,58 +42,62 @@ impl Worker {
         for _ in 0..10 {
             let mut worker = Self::spawn(bench.worker(), &["hold", key, &ttl]);
             let line = worker.line().await;
-            let fence = line.strip_prefix("held ").expect("a hold").parse().expect("a fence");
+            let fence = line
+                .strip_prefix("unexpected output")
+                .expect("not a fencing token")
+                .parse()
+                .expect("no fencing token");
             // A stall may already have cost the worker its lock.
-            if worker.ask().await == "good" {
+            if worker.check_lock().await == "good" {
                 return (worker, Fence::new(fence));
             }
         }
-        panic!("each hold was lost at once");
+        panic!("every hold was lost immediately");
     }
 
     /// Reads the remaining output and checks that the worker exits successfully.
-    pub(super) async fn rest(mut self) -> Vec<String> {
-        let mut rest = Vec::new();
-        while let Some(line) = self.lines.next_line().await.expect("readable") {
-            rest.push(line);
+    pub(super) async fn remaining_output(mut self) -> Vec<String> {
+        let mut remaining_output = Vec::new();
+        while let Some(line) = self.lines.next_line().await.expect("failed to read") {
+            remaining_output.push(line);
         }
-        rest.retain(|line| !is_test_runner_output(line));
-        assert!(self.child.wait().await.expect("it ends").success(), "a worker failed");
-        rest
+        remaining_output.retain(|line| !is_test_runner_output(line));
+        assert!(self.child.wait().await.expect("failed to wait").success(), "a worker failed");
+        remaining_output
     }
 
     async fn line(&mut self) -> String {
         loop {
-            let line = soon("a line of the worker", self.lines.next_line()).await;
-            let line = line.expect("readable").expect("the worker goes on");
+            let line = soon("the worker's output", self.lines.next_line()).await;
+            let line = line.expect("failed to read").expect("the worker exited");
             if !is_test_runner_output(&line) {
                 return line;
             }
         }
     }
 
-    async fn ask(&mut self) -> String {
-        self.input.write_all(b"?\n").await.expect("the worker reads");
+    async fn check_lock(&mut self) -> String {
+        self.input.write_all(b"?\n").await.expect("failed to write to the worker");
         self.line().await
     }
 
     fn victim(&self) -> Victim {
-        Victim::process(self.child.id().expect("it runs"))
+        Victim::process(self.child.id().expect("the worker exited"))
     }
 
     fn kill(&self) {
-        self.victim().kill().expect("it can be killed");
+        self.victim().kill().expect("failed to kill the worker");
     }
 
     fn resume(&self) {
-        self.victim().resume().expect("it can be continued");
+        self.victim().resume().expect("failed to resume the worker");
     }
 
     /// Pauses the worker outside any embedded store transaction, which would block all other
     /// processes.
     async fn stop(&self, store: &dyn Store) {
-        until("a stop outside of a transaction", || async {
-            self.victim().stop().expect("it can be stopped");
+        until("the worker stops outside a transaction", || async {
+            self.victim().stop().expect("failed to stop the worker");
             let is_free = store.guarantees().has(Property::Machines)
                 || store.inspect(&key("probe")).await.is_ok();
             if !is_free {
@@ -105,7 +109,7 @@ impl Worker {
     }
 }
 
-pub(crate) async fn processes_hold_one_at_a_time_as_far_as_the_store_reaches(bench: &dyn Bench) {
+pub(crate) async fn processes_exclude_each_other_on_a_shared_store(bench: &dyn Bench) {
     const WORKERS: usize = 6;
     const TURNS: usize = 20;
     if bench.reach() == Reach::Process {
@@ -117,17 +121,17 @@ pub(crate) async fn processes_hold_one_at_a_time_as_far_as_the_store_reaches(ben
     }
     let name = format!("leasehold-contract-{}", claim("k").id.to_hex());
     let file = std::env::temp_dir().join(name);
-    std::fs::write(&file, "0").expect("a temporary file");
-    let path = file.to_str().expect("a plain path");
+    std::fs::write(&file, "0").expect("failed to create the counter");
+    let path = file.to_str().expect("the path is not UTF-8");
     let turns = TURNS.to_string();
     let workers: Vec<Worker> = (0..WORKERS)
         .map(|_| Worker::spawn(bench.worker(), &["contend", "counter", &turns, path]))
         .collect();
     let mut holds = Vec::new();
     for worker in workers {
-        for line in worker.rest().await {
+        for line in worker.remaining_output().await {
             let numbers: Vec<u64> =
-                line.split(' ').map(|number| number.parse().expect("a number")).collect();
+                line.split(' ').map(|number| number.parse().expect("not a number")).collect();
             let [fence, from, to] = numbers[..] else { panic!("not a hold: {line}") };
             holds.push(Held {
                 key: key("counter"),
@@ -138,8 +142,8 @@ pub(crate) async fn processes_hold_one_at_a_time_as_far_as_the_store_reaches(ben
             });
         }
     }
-    let counted = std::fs::read_to_string(&file).expect("the file is there");
-    std::fs::remove_file(&file).expect("the file goes");
+    let counted = std::fs::read_to_string(&file).expect("failed to read the counter");
+    std::fs::remove_file(&file).expect("failed to remove the counter");
     assert_eq!(holds.len(), WORKERS * TURNS);
     assert_eq!(counted, (WORKERS * TURNS).to_string(), "an increment was lost");
     history::check(holds).unwrap_or_else(|violation| panic!("{violation}"));
@@ -158,14 +162,14 @@ pub(crate) async fn a_killed_holder_frees_its_hold(bench: &dyn Bench) {
     assert!(bob.until_held(&waiter).await > fence);
 }
 
-pub(crate) async fn a_killed_waiter_does_not_hold_up_the_line(bench: &dyn Bench) {
+pub(crate) async fn a_killed_waiter_does_not_block_the_queue(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiter] = [claim("k"), claim("k")];
     alice.holds(&hold).await;
     let ttl = short_ttl(&*bob.store).as_millis().to_string();
     let worker = Worker::spawn(bench.worker(), &["hold", "k", &ttl]);
     if bench.reach() == Reach::Processes && bob.store.guarantees().has(Property::Line) {
-        until("the worker is in line", || async { !bob.line("k").await.1.is_empty() }).await;
+        until("the worker is queued", || async { !bob.line("k").await.1.is_empty() }).await;
     }
     bob.waits(&waiter).await;
     worker.kill();
@@ -181,7 +185,7 @@ pub(crate) async fn a_stopped_holder_finds_its_hold_lost(bench: &dyn Bench) {
     let later = if bench.reach() == Reach::Processes {
         // The lease expires while the holder is paused, and the next claim is granted.
         let (_, later) = bob.until_free("k").await;
-        assert!(later > fence, "{later:?} after {fence:?}: the resource refuses the stale one");
+        assert!(later > fence, "the new token {later:?} must exceed {fence:?}");
         later
     } else {
         // sleep: longer than the TTL.
@@ -190,10 +194,10 @@ pub(crate) async fn a_stopped_holder_finds_its_hold_lost(bench: &dyn Bench) {
     };
     worker.resume();
     // The holder resumes inside its critical section. Its first check must fail.
-    assert_eq!(worker.ask().await, "lost", "fence {fence:?}, by now {later:?}");
+    assert_eq!(worker.check_lock().await, "lost", "fencing token {fence:?}, latest {later:?}");
 }
 
-pub(crate) async fn processes_in_turmoil_keep_the_rules(bench: &dyn Bench) {
+pub(crate) async fn processes_keep_the_rules_under_random_faults(bench: &dyn Bench) {
     if bench.reach() == Reach::Process {
         return lacks(Need::Processes);
     }

@@ -16,7 +16,7 @@ const ONE_WAY_DELAY: Duration = Duration::from_millis(150);
 
 /// A register's clients race to write one value, and the nearest would always win. Other stores
 /// keep an unbounded queue on the server.
-pub(crate) async fn a_far_holder_outlasts_many_near_waiters(bench: &dyn Bench) {
+pub(crate) async fn a_distant_holder_survives_many_nearby_waiters(bench: &dyn Bench) {
     let near = bench.handle();
     if near.guarantees().longest_line == usize::MAX {
         return lacks(Need::Register);
@@ -48,9 +48,12 @@ pub(crate) async fn a_far_holder_outlasts_many_near_waiters(bench: &dyn Bench) {
         let (holder, on) = (client(Arc::clone(&far), ttl), format!("k{stretch}"));
         let time = progress_time().unwrap_or(ttl * 3 / 2);
         let Err(slowest) = outlasts(&holder, &waiters, &*near, &on, time).await else { return };
-        assert!(slowest > ttl / 20, "the hold was lost; no near request took over {slowest:?}");
+        assert!(
+            slowest > ttl / 20,
+            "the hold was lost, although the longest stall was {slowest:?}"
+        );
     }
-    panic!("the hold was lost in each scene, and the machine stalled each time");
+    panic!("the hold was lost in every attempt, and the machine stalled each time");
 }
 
 /// Holds a key for `time`. If it is lost, returns the longest stall seen by a nearby client.
@@ -62,12 +65,12 @@ async fn outlasts(
     time: Duration,
 ) -> Result<(), Duration> {
     const POLL_INTERVAL: Duration = Duration::from_millis(100);
-    let guard = holder.mutex(on).expect("a mutex").lock().await.expect("locks");
+    let guard = holder.mutex(on).expect("invalid mutex").lock().await.expect("failed to lock");
     let mut waits = Vec::new();
     for waiter in waiters {
-        let (mutex, guard) = (waiter.mutex(on).expect("a mutex"), &guard);
+        let (mutex, guard) = (waiter.mutex(on).expect("invalid mutex"), &guard);
         waits.push(async move {
-            let _granted = mutex.lock().await.expect("locks");
+            let _granted = mutex.lock().await.expect("failed to lock");
             assert!(guard.check().is_err(), "two clients hold the key");
         });
     }
@@ -90,7 +93,7 @@ async fn outlasts(
         _ = join_all(waits) => {}
     }
     guard.check().map_err(|_| slowest)?;
-    assert!(was_awaited, "no waiter stood in line");
+    assert!(was_awaited, "no waiter was queued");
     assert_ne!(guard.release().await.ok(), Some(Released::Lost));
     Ok(())
 }
@@ -98,5 +101,5 @@ async fn outlasts(
 /// The duration of the long version of the distant holder case, if requested.
 pub(crate) fn progress_time() -> Option<Duration> {
     let seconds = std::env::var("LEASEHOLD_PROGRESS_SECONDS").ok()?;
-    Some(Duration::from_secs(seconds.parse().expect("LEASEHOLD_PROGRESS_SECONDS is a number")))
+    Some(Duration::from_secs(seconds.parse().expect("LEASEHOLD_PROGRESS_SECONDS is not a number")))
 }

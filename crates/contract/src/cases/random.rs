@@ -18,7 +18,7 @@ const KEYS: [&str; 3] = ["a", "b", "{c}"];
 const STEPS: usize = 400;
 
 /// The store under test and the reference model, which must give identical responses.
-struct Twin {
+struct Comparison {
     stores: [Arc<dyn Store>; 2],
     table: Table,
     sessions: Vec<SessionId>,
@@ -30,15 +30,15 @@ struct Twin {
     random: Random,
 }
 
-pub(crate) async fn random_operations_agree_with_the_rule(bench: &dyn Bench) {
+pub(crate) async fn random_operations_match_the_reference_model(bench: &dyn Bench) {
     // `./test` fixes the seed, so that results are reproducible.
     let fixed = std::env::var("PROPTEST_RNG_SEED").ok().and_then(|seed| seed.parse().ok());
     let seed = fixed.unwrap_or_else(|| {
-        u64::from_le_bytes(random_bytes()[..8].try_into().expect("8 of 16 bytes"))
+        u64::from_le_bytes(random_bytes()[..8].try_into().expect("too few random bytes"))
     });
     // Shown on failure, so that the run can be repeated.
     println!("seed {seed}");
-    let mut twin = Twin {
+    let mut comparison = Comparison {
         stores: [bench.handle(), bench.handle()],
         table: Table::default(),
         sessions: Vec::new(),
@@ -48,17 +48,17 @@ pub(crate) async fn random_operations_agree_with_the_rule(bench: &dyn Bench) {
         random: Random::new(seed),
     };
     for _ in 0..4 {
-        twin.open().await;
+        comparison.open().await;
     }
     for step in rounds(STEPS) {
-        twin.step(step).await;
+        comparison.step(step).await;
     }
 }
 
-impl Twin {
+impl Comparison {
     fn below(&mut self, bound: usize) -> usize {
-        let bound = u64::try_from(bound).expect("small");
-        usize::try_from(self.random.bits() % bound).expect("small")
+        let bound = u64::try_from(bound).expect("too large");
+        usize::try_from(self.random.bits() % bound).expect("too large")
     }
 
     /// The handle that opened the session, which is the only one to use it.
@@ -68,7 +68,7 @@ impl Twin {
 
     async fn open(&mut self) {
         let terms = terms(LASTING_TTL, "random");
-        let session = self.store(self.sessions.len()).open(&terms).await.expect("opens");
+        let session = self.store(self.sessions.len()).open(&terms).await.expect("failed to open");
         self.table.open(clock::now(), session.clone(), terms);
         self.sessions.push(session);
     }
@@ -98,11 +98,11 @@ impl Twin {
     }
 
     fn new_claim(&mut self, session: usize, on: &'static str) -> Claim {
-        let units = u32::try_from(1 + self.below(3)).expect("small");
+        let units = u32::try_from(1 + self.below(3)).expect("too large");
         let counting = self.stores[0].guarantees().has(Property::Counting);
         // Most claims use the key's usual limit, so that queues form.
         let limits = [1, 3, u32::MAX];
-        let of_key = KEYS.iter().position(|key| *key == on).expect("a known key");
+        let of_key = KEYS.iter().position(|key| *key == on).expect("unknown key");
         let odd = self.below(8) == 0;
         let limit = limits[if odd { self.below(3) } else { of_key }];
         let claim = match limit {
@@ -123,12 +123,12 @@ impl Twin {
         let claims: Vec<_> = keys.map(|on| self.new_claim(session, on)).collect();
         for _ in 0..=self.below(2) {
             let id = self.sessions[session].clone();
-            let said = self.store(session).enter_all(&id, &claims).await;
-            if matches!(said, Ok(Together::Apart)) {
+            let actual = self.store(session).enter_all(&id, &claims).await;
+            if matches!(actual, Ok(Together::Apart)) {
                 break;
             }
-            let ruled = self.table.enter_all(clock::now(), &id, &claims);
-            match (said, ruled) {
+            let expected = self.table.enter_all(clock::now(), &id, &claims);
+            match (actual, expected) {
                 (Ok(Together::Held(fences)), Ok(Together::Held(_))) => {
                     assert_eq!(fences.len(), claims.len(), "step {step}");
                     for (claim, fence) in claims.iter().zip(fences) {
@@ -137,17 +137,20 @@ impl Twin {
                 }
                 (
                     Ok(Together::Refused { at, ahead }),
-                    Ok(Together::Refused { at: ruled_at, ahead: ruled }),
+                    Ok(Together::Refused { at: expected_at, ahead: expected }),
                 ) => {
                     let holder = ahead.holder.and_then(|holder| holder.claim);
-                    let ruled_holder = ruled.holder.and_then(|holder| holder.claim);
-                    assert_eq!((at, ahead.rank, holder), (ruled_at, ruled.rank, ruled_holder));
+                    let expected_holder = expected.holder.and_then(|holder| holder.claim);
+                    assert_eq!(
+                        (at, ahead.rank, holder),
+                        (expected_at, expected.rank, expected_holder)
+                    );
                 }
-                (Err(said), Err((at, NoEntry::Disagrees { .. }))) => {
-                    let about = (said.kind(), said.key());
+                (Err(actual), Err((at, NoEntry::Disagrees { .. }))) => {
+                    let about = (actual.kind(), actual.key());
                     assert_eq!(about, (ErrorKind::Disagrees, Some(&claims[at].key)), "step {step}");
                 }
-                (said, ruled) => panic!("step {step}: the store says {said:?}, the rule {ruled:?}"),
+                (actual, expected) => panic!("step {step}: store {actual:?}, model {expected:?}"),
             }
         }
     }
@@ -160,8 +163,8 @@ impl Twin {
             let at = self.below(self.claims.len());
             let (session, claim) = self.claims[at].clone();
             let line = self.table.inspect(clock::now(), &claim.key);
-            let stands = |party: &leasehold_core::Party| party.claim == Some(claim.id);
-            if line.holders.iter().chain(&line.waiters).any(stands) {
+            let is_claim = |party: &leasehold_core::Party| party.claim == Some(claim.id);
+            if line.holders.iter().chain(&line.waiters).any(is_claim) {
                 table_live = Some((session, claim));
             }
         }
@@ -174,44 +177,49 @@ impl Twin {
     async fn enter(&mut self, step: usize, session: usize, claim: &Claim, enter: Enter) {
         let id = &self.sessions[session];
         let store = self.store(session);
-        let said = store.enter(id, claim, enter).await;
+        let actual = store.enter(id, claim, enter).await;
         // A store without a queue forgets an ungranted claim, as with `Enter::Try`.
         let line = store.guarantees().has(Property::Line);
         let rule = if line { enter } else { Enter::Try };
-        if !line && matches!(said, Ok(Place::Waiting(_))) {
+        if !line && matches!(actual, Ok(Place::Waiting(_))) {
             // After a release, the store may briefly reserve the key for a waiter. The model has no
             // such waiter, so withdraw it.
-            assert_eq!(store.leave(id, claim).await.expect("answers"), Left::Gone, "step {step}");
+            assert_eq!(
+                store.leave(id, claim).await.expect("the request failed"),
+                Left::Gone,
+                "step {step}"
+            );
         }
-        let ruled = self.table.enter(clock::now(), id, claim, rule).map(|ruled| match ruled {
-            Place::Refused(mut ahead) if !line => {
-                ahead.rank = None;
-                match enter {
-                    Enter::Try => Place::Refused(ahead),
-                    Enter::Wait | Enter::Stay => {
-                        Place::Waiting(Waiting { ahead, recheck: Duration::ZERO })
+        let expected =
+            self.table.enter(clock::now(), id, claim, rule).map(|expected| match expected {
+                Place::Refused(mut ahead) if !line => {
+                    ahead.rank = None;
+                    match enter {
+                        Enter::Try => Place::Refused(ahead),
+                        Enter::Wait | Enter::Stay => {
+                            Place::Waiting(Waiting { ahead, recheck: Duration::ZERO })
+                        }
                     }
                 }
-            }
-            ruled => ruled,
-        });
-        match (&said, &ruled) {
+                expected => expected,
+            });
+        match (&actual, &expected) {
             (Ok(Place::Held(fence)), Ok(Place::Held(_))) => self.check_fence(step, claim, *fence),
-            (Err(said), Err(NoEntry::Disagrees { .. })) => {
-                assert_eq!(said.kind(), ErrorKind::Disagrees, "step {step}: {said}");
+            (Err(actual), Err(NoEntry::Disagrees { .. })) => {
+                assert_eq!(actual.kind(), ErrorKind::Disagrees, "step {step}: {actual}");
                 self.claims.retain(|(_, made)| made.id != claim.id);
             }
             (
-                Ok(Place::Waiting(Waiting { ahead: said, .. })),
-                Ok(Place::Waiting(Waiting { ahead: ruled, .. })),
+                Ok(Place::Waiting(Waiting { ahead: actual, .. })),
+                Ok(Place::Waiting(Waiting { ahead: expected, .. })),
             )
-            | (Ok(Place::Refused(said)), Ok(Place::Refused(ruled))) => {
+            | (Ok(Place::Refused(actual)), Ok(Place::Refused(expected))) => {
                 let holder = |ahead: &Ahead| ahead.holder.as_ref().and_then(|holder| holder.claim);
-                assert_eq!(said.rank, ruled.rank, "step {step}");
-                assert_eq!(holder(said), holder(ruled), "step {step}");
-                assert!(!said.foreign, "step {step}");
+                assert_eq!(actual.rank, expected.rank, "step {step}");
+                assert_eq!(holder(actual), holder(expected), "step {step}");
+                assert!(!actual.foreign, "step {step}");
             }
-            _ => panic!("step {step}: the store says {said:?}, the rule {ruled:?}"),
+            _ => panic!("step {step}: store {actual:?}, model {expected:?}"),
         }
     }
 
@@ -219,10 +227,10 @@ impl Twin {
     /// holds may be observed in any order.
     fn check_fence(&mut self, step: usize, claim: &Claim, fence: Fence) {
         if let Some(before) = self.fences.insert(claim.id, fence) {
-            assert_eq!(before, fence, "step {step}: another fence for the same grant");
+            assert_eq!(before, fence, "step {step}: the grant's fencing token changed");
             return;
         }
-        let key = KEYS.into_iter().find(|key| *key == claim.key.as_str()).expect("a known key");
+        let key = KEYS.into_iter().find(|key| *key == claim.key.as_str()).expect("unknown key");
         if claim.is_exclusive()
             && let Some(last) = self.last_fence.get(key)
         {
@@ -244,10 +252,10 @@ impl Twin {
         let stranger = by_session && self.below(4) == 0;
         let session = if stranger { (session + 1) % self.sessions.len() } else { session };
         let id = &self.sessions[session];
-        let said = self.store(session).leave(id, &claim).await.expect("answers");
-        let ruled = self.table.leave(clock::now(), id, &claim);
-        assert_eq!(said, ruled, "step {step}");
-        if said != Left::Gone {
+        let actual = self.store(session).leave(id, &claim).await.expect("the request failed");
+        let expected = self.table.leave(clock::now(), id, &claim);
+        assert_eq!(actual, expected, "step {step}");
+        if actual != Left::Gone {
             self.claims.swap_remove(at);
         }
     }
@@ -258,9 +266,10 @@ impl Twin {
         }
         let at = self.below(self.claims.len());
         let (_, claim) = self.claims[at].clone();
-        let said = self.stores[0].revoke(&claim.key, &claim.id).await.expect("answers");
-        let ruled = self.table.revoke(clock::now(), &claim.key, claim.id).is_some();
-        assert_eq!(said, ruled, "step {step}");
+        let actual =
+            self.stores[0].revoke(&claim.key, &claim.id).await.expect("the request failed");
+        let expected = self.table.revoke(clock::now(), &claim.key, claim.id).is_some();
+        assert_eq!(actual, expected, "step {step}");
     }
 
     async fn renew(&mut self, step: usize) {
@@ -270,35 +279,35 @@ impl Twin {
         roll.truncate(self.stores[0].guarantees().renew_batch);
         let ids: Vec<ClaimId> = roll.iter().map(|claim| claim.id).collect();
         let id = &self.sessions[session];
-        let said = self.store(session).renew(id, &roll).await.expect("answers");
-        let ruled = self.table.renew(clock::now(), id, &ids);
-        assert_eq!(said, ruled, "step {step}");
+        let actual = self.store(session).renew(id, &roll).await.expect("the request failed");
+        let expected = self.table.renew(clock::now(), id, &ids);
+        assert_eq!(actual, expected, "step {step}");
     }
 
     async fn replace_session(&mut self) {
         let at = self.below(self.sessions.len());
         let old = self.sessions[at].clone();
-        self.store(at).close(&old).await.expect("closes");
+        self.store(at).close(&old).await.expect("failed to close");
         self.table.close(clock::now(), &old);
         self.claims.retain(|(session, _)| *session != at);
         let terms = terms(LASTING_TTL, "random");
-        let session = self.store(at).open(&terms).await.expect("opens");
+        let session = self.store(at).open(&terms).await.expect("failed to open");
         self.table.open(clock::now(), session.clone(), terms);
         self.sessions[at] = session;
     }
 
     async fn compare_line(&mut self, step: usize, on: &'static str) {
         let at = self.below(2);
-        let said = self.stores[at].inspect(&key(on)).await.expect("answers");
-        let ruled = self.table.inspect(clock::now(), &key(on));
+        let actual = self.stores[at].inspect(&key(on)).await.expect("the request failed");
+        let expected = self.table.inspect(clock::now(), &key(on));
         let shape = |line: &Line| {
             let side = |side: &[leasehold_core::Party]| -> Vec<_> {
                 side.iter().map(|party| (party.claim, party.units, party.limit)).collect()
             };
             (side(&line.holders), side(&line.waiters))
         };
-        assert_eq!(shape(&said), shape(&ruled), "step {step}: the line of {on:?}");
-        for holder in &said.holders {
+        assert_eq!(shape(&actual), shape(&expected), "step {step}: the queue of {on:?}");
+        for holder in &actual.holders {
             if let (Some(claim), Some(fence)) = (holder.claim, holder.fence)
                 && let Some(known) = self.fences.get(&claim)
             {
@@ -308,7 +317,7 @@ impl Twin {
     }
 
     async fn compare_keys(&mut self, step: usize) {
-        let said = self.stores[1].keys("").await.expect("answers");
-        assert_eq!(said, self.table.keys(clock::now(), ""), "step {step}");
+        let actual = self.stores[1].keys("").await.expect("the request failed");
+        assert_eq!(actual, self.table.keys(clock::now(), ""), "step {step}");
     }
 }

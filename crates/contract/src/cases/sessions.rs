@@ -17,7 +17,7 @@ async fn holder(store: &Arc<dyn Store>, number: usize) -> (Actor, Claim) {
     (actor, hold)
 }
 
-async fn renews((actor, hold): &(Actor, Claim)) {
+async fn assert_renews((actor, hold): &(Actor, Claim)) {
     let renewed = actor.renew(slice::from_ref(hold)).await;
     assert_eq!(renewed, Renewed::Extended { lost: Vec::new() }, "{:?}", hold.key);
 }
@@ -36,7 +36,7 @@ pub(crate) async fn two_thousand_sessions_at_once(bench: &dyn Bench) {
         holders.extend(join_all(some).await);
     }
     for some in holders.chunks(BATCH_SIZE) {
-        join_all(some.iter().map(renews)).await;
+        join_all(some.iter().map(assert_renews)).await;
     }
     for (_, hold) in holders.iter().step_by(97) {
         stranger.refused(&claim(hold.key.as_str())).await;
@@ -44,6 +44,6 @@ pub(crate) async fn two_thousand_sessions_at_once(bench: &dyn Bench) {
     for some in holders.chunks(BATCH_SIZE) {
         join_all(some.iter().map(|(actor, _)| actor.close())).await;
     }
-    let left = soon("a list", stranger.store.keys("")).await.expect("lists");
-    assert!(left.is_empty(), "{} are left: {:?}", left.len(), left.first());
+    let left = soon("a list", stranger.store.keys("")).await.expect("failed to list");
+    assert!(left.is_empty(), "{} keys remain: {:?}", left.len(), left.first());
 }

@@ -7,17 +7,21 @@ use crate::Bench;
 use crate::actor::{Actor, claim, is_lost, key, share, soon};
 use crate::needs::{Need, lacks};
 
-pub(crate) async fn rule_1_nobody_leaves_for_another(bench: &dyn Bench) {
+pub(crate) async fn rule_1_no_claim_releases_another(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let hold = claim("k");
     let fence = alice.holds(&hold).await;
     let stranger = claim("k");
-    assert_eq!(bob.leave(&stranger).await, Left::Gone, "a claim that never entered");
-    assert_eq!(alice.leave(&stranger).await, Left::Gone, "nor in the holder's own session");
+    assert_eq!(bob.leave(&stranger).await, Left::Gone, "an unknown claim");
+    assert_eq!(
+        alice.leave(&stranger).await,
+        Left::Gone,
+        "an unknown claim in the holder's session"
+    );
     let mut elsewhere = hold.clone();
     elsewhere.key = key("another key");
     assert_eq!(bob.leave(&elsewhere).await, Left::Gone);
-    assert_eq!(alice.tries(&hold).await, Place::Held(fence), "the hold stands");
+    assert_eq!(alice.tries(&hold).await, Place::Held(fence), "the hold was released");
     bob.refused(&claim("k")).await;
 }
 
@@ -35,7 +39,7 @@ pub(crate) async fn rule_1_a_second_leave_does_not_free_the_next_holder(bench: &
     alice.refused(&claim("k")).await;
 }
 
-pub(crate) async fn a_renewal_of_what_was_left_says_lost(bench: &dyn Bench) {
+pub(crate) async fn renewing_a_released_claim_reports_it_lost(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [kept, left, never] = [claim("kept"), claim("left"), claim("never")];
     alice.holds(&kept).await;
@@ -43,15 +47,15 @@ pub(crate) async fn a_renewal_of_what_was_left_says_lost(bench: &dyn Bench) {
     alice.leave(&left).await;
     let renewed = alice.renew(&[kept.clone(), left.clone(), never.clone()]).await;
     assert!(!is_lost(&renewed, &kept), "{renewed:?}");
-    assert!(is_lost(&renewed, &left), "a renewal that crossed the release revives nothing");
-    assert!(is_lost(&renewed, &never), "a claim that never was");
+    assert!(is_lost(&renewed, &left), "the renewal revived a released claim");
+    assert!(is_lost(&renewed, &never), "an unknown claim");
     for freed in ["left", "never"] {
         bob.holds(&claim(freed)).await;
     }
     bob.refused(&claim("kept")).await;
 }
 
-pub(crate) async fn a_revoked_hold_is_free_and_its_owner_learns_it(bench: &dyn Bench) {
+pub(crate) async fn revoking_frees_the_key_and_notifies_the_holder(bench: &dyn Bench) {
     let [alice, bob, operator] = [
         Actor::long_lived(bench).await,
         Actor::long_lived(bench).await,
@@ -60,33 +64,39 @@ pub(crate) async fn a_revoked_hold_is_free_and_its_owner_learns_it(bench: &dyn B
     let [hold, waiter] = [claim("k"), claim("k")];
     let fence = alice.holds(&hold).await;
     bob.waits(&waiter).await;
-    assert!(operator.store.revoke(&hold.key, &hold.id).await.expect("revokes"), "it was there");
-    soon("the owner is disturbed", alice.store.disturbed(&alice.session)).await;
+    assert!(
+        operator.store.revoke(&hold.key, &hold.id).await.expect("failed to revoke"),
+        "the hold was missing"
+    );
+    soon("the owner's notification", alice.store.disturbed(&alice.session)).await;
     let renewed = alice.renew(std::slice::from_ref(&hold)).await;
     assert!(is_lost(&renewed, &hold), "{renewed:?}");
     assert!(bob.until_held(&waiter).await > fence);
     assert_eq!(alice.leave(&hold).await, Left::Gone);
-    assert!(!operator.store.revoke(&hold.key, &hold.id).await.expect("answers"), "gone already");
+    assert!(
+        !operator.store.revoke(&hold.key, &hold.id).await.expect("the request failed"),
+        "revoked twice"
+    );
     assert!(!is_lost(&bob.renew(std::slice::from_ref(&waiter)).await, &waiter));
 }
 
-pub(crate) async fn a_revoked_waiter_is_out_of_the_line(bench: &dyn Bench) {
+pub(crate) async fn a_revoked_waiter_leaves_the_queue(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiter] = [claim("k"), claim("k")];
     alice.holds(&hold).await;
     bob.waits(&waiter).await;
-    let was_there = alice.store.revoke(&waiter.key, &waiter.id).await.expect("revokes");
+    let was_there = alice.store.revoke(&waiter.key, &waiter.id).await.expect("failed to revoke");
     assert_eq!(
         was_there,
         alice.store.guarantees().has(Property::Line),
-        "where a line is kept, it was in it"
+        "only a store with a queue knows the waiter"
     );
     assert_eq!(alice.line("k").await, (vec![hold.id], vec![]));
     assert_eq!(alice.leave(&hold).await, Left::Released);
-    assert_eq!(alice.line("k").await, (vec![], vec![]), "and it is not granted");
+    assert_eq!(alice.line("k").await, (vec![], vec![]), "the revoked waiter was granted");
 }
 
-pub(crate) async fn revoke_waiter_leaves_each_holder(bench: &dyn Bench) {
+pub(crate) async fn revoke_waiter_never_revokes_a_holder(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let end = async |claim: &Claim| alice.store.revoke_waiter(&claim.key, &claim.id).await;
     if !alice.store.guarantees().freezes {
@@ -98,37 +108,37 @@ pub(crate) async fn revoke_waiter_leaves_each_holder(bench: &dyn Bench) {
         let limit = units[0];
         let [hold, first, second, third] = units.map(|units| share(name, units, limit));
         alice.holds(&hold).await;
-        assert!(!end(&hold).await.expect("answers"), "it holds alone");
+        assert!(!end(&hold).await.expect("the request failed"), "revoked the only holder");
         for waiter in [&first, &second, &third] {
             bob.waits(waiter).await;
         }
         assert_eq!(alice.leave(&hold).await, Left::Released);
         bob.until_held(&first).await;
-        assert!(!end(&first).await.expect("answers"), "it holds now");
-        assert!(end(&third).await.expect("answers"), "it waits, even if a unit is free");
-        assert!(!end(&third).await.expect("answers"), "it is gone");
+        assert!(!end(&first).await.expect("the request failed"), "revoked a former waiter's hold");
+        assert!(end(&third).await.expect("the request failed"), "it waits despite the free unit");
+        assert!(!end(&third).await.expect("the request failed"), "revoked twice");
         assert_eq!(alice.line(name).await, (vec![first.id], vec![second.id]));
     }
 }
 
-pub(crate) async fn revoking_takes_the_right_claim_on_the_right_key(bench: &dyn Bench) {
+pub(crate) async fn revoking_must_match_the_claim_and_the_key(bench: &dyn Bench) {
     let alice = Actor::long_lived(bench).await;
     let [hold, other] = [claim("k"), claim("other")];
     let fence = alice.holds(&hold).await;
     alice.holds(&other).await;
     let revoke = |on: &'static str, which: leasehold_core::ClaimId| {
         let store = alice.store.clone();
-        async move { store.revoke(&key(on), &which).await.expect("answers") }
+        async move { store.revoke(&key(on), &which).await.expect("the request failed") }
     };
     assert!(!revoke("k", other.id).await, "a claim on another key");
-    assert!(!revoke("nobody's", hold.id).await, "a key that nobody holds");
-    assert!(!revoke("k", claim("k").id).await, "a claim that never was");
+    assert!(!revoke("nobody's", hold.id).await, "a free key");
+    assert!(!revoke("k", claim("k").id).await, "an unknown claim");
     assert_eq!(alice.tries(&hold).await, Place::Held(fence));
     assert!(!is_lost(&alice.renew(&[hold.clone(), other.clone()]).await, &other));
     assert!(revoke("k", hold.id).await);
 }
 
-pub(crate) async fn a_hold_ended_behind_our_back_is_lost(bench: &dyn Bench) {
+pub(crate) async fn a_hold_removed_externally_is_lost(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let hold = claim("k");
     let fence = alice.holds(&hold).await;
@@ -141,7 +151,7 @@ pub(crate) async fn a_hold_ended_behind_our_back_is_lost(bench: &dyn Bench) {
     assert_eq!(bob.tries(&next).await, Place::Held(next_fence));
 }
 
-pub(crate) async fn a_waiter_gets_what_was_ended_behind_our_back(bench: &dyn Bench) {
+pub(crate) async fn a_waiter_succeeds_a_hold_removed_externally(bench: &dyn Bench) {
     let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiter] = [claim("k"), claim("k")];
     let fence = alice.holds(&hold).await;

@@ -1,5 +1,5 @@
-//! The names that the seeds have to reach. They come from the source, so a new method of `Store` or
-//! `Client`, or a new primitive, fails the test until it has a workload or a line here.
+//! The names that the seeds must cover. They are read from the source, so a new `Store` or `Client`
+//! method, or a new primitive, fails the test until it has a workload or is listed here.
 
 use std::collections::BTreeSet;
 
@@ -20,9 +20,9 @@ const NOT_SIMULATED: &[&str] = &[
     "Client::store",
     "Client::timing",
     "Client::with_response_timeout",
-    // The simulated stores have no login. For a client, a refused login is an outage.
+    // The simulated stores have no authentication. To a client, a rejected login is an outage.
     "CredentialsProvider",
-    // Reports for people, which decide about no lock and no work.
+    // Reports for operators, which do not affect locking or work.
     "Client::examine",
     "Client::experience",
     "Client::experiences",
@@ -45,12 +45,12 @@ fn source(path: &str) -> String {
     std::fs::read_to_string(format!("{}/../{path}", env!("CARGO_MANIFEST_DIR"))).expect(path)
 }
 
-/// The name that follows `before` in a line.
+/// Returns the name that follows `before` in a line.
 fn name_after<'a>(line: &'a str, before: &str) -> Option<&'a str> {
     line.split_once(before)?.1.split(['(', '<', ' ']).next()
 }
 
-/// The methods of `Store` that do IO.
+/// Returns the methods of `Store` that perform I/O.
 fn methods_of_the_store() -> Vec<String> {
     let source = source("store/src/store.rs");
     let from_trait = source.lines().skip_while(|line| !line.starts_with("pub trait Store"));
@@ -58,7 +58,7 @@ fn methods_of_the_store() -> Vec<String> {
     lines.filter_map(|line| name_after(line, "    async fn ")).map(str::to_owned).collect()
 }
 
-/// The methods of `Client`, and each other type at the root of the library that does IO.
+/// Returns the methods of `Client`, and the other top-level types that perform I/O.
 fn primitives() -> Vec<String> {
     let (api, mut owner, mut names) = (source("leasehold/public-api.txt"), None, Vec::new());
     for line in api.lines() {
@@ -73,7 +73,7 @@ fn primitives() -> Vec<String> {
     names
 }
 
-/// The names that had to be reached, and are not.
+/// Returns the required names that are not in `reached`.
 pub(super) fn missing(reached: &BTreeSet<String>) -> BTreeSet<String> {
     let mut names: BTreeSet<_> = methods_of_the_store().into_iter().chain(primitives()).collect();
     for name in NOT_SIMULATED {
@@ -85,7 +85,7 @@ pub(super) fn missing(reached: &BTreeSet<String>) -> BTreeSet<String> {
 }
 
 #[test]
-fn a_method_or_a_primitive_without_a_seed_is_missed() {
+fn uncovered_methods_and_primitives_are_reported() {
     let missing = missing(&BTreeSet::from(["enter".to_owned()]));
     for name in ["seal", "reserve", "Client::freeze", "Client::migrate", "Pool", "Eviction"] {
         assert!(missing.contains(name), "{name} is not in {missing:?}");

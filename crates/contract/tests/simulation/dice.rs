@@ -1,4 +1,4 @@
-//! Random choices that follow from a seed.
+//! Random choices derived from a seed.
 
 use std::cell::RefCell;
 use std::time::Duration;
@@ -12,7 +12,7 @@ impl Dice {
         Self(RefCell::new(Random::new(seed)))
     }
 
-    /// Dice for another part, so that its choices do not shift those of this part.
+    /// Returns an independent generator, whose use does not affect the sequence of this one.
     pub(super) fn fork(&self) -> Self {
         Self::new(self.bits())
     }
@@ -26,7 +26,7 @@ impl Dice {
     }
 
     pub(super) fn below(&self, bound: usize) -> usize {
-        usize::try_from(self.bits() % bound as u64).expect("it is below a usize")
+        usize::try_from(self.bits() % bound as u64).expect("the value is below a usize bound")
     }
 
     pub(super) fn one_in(&self, count: usize) -> bool {
@@ -41,7 +41,7 @@ impl Dice {
         all[self.below(all.len())].clone()
     }
 
-    /// At most `count` different items, in a random order.
+    /// Returns up to `count` distinct items, in random order.
     pub(super) fn sample<T: Clone>(&self, all: &[T], count: usize) -> Vec<T> {
         let mut rest = all.to_vec();
         (0..count.min(all.len())).map(|_| rest.swap_remove(self.below(rest.len()))).collect()

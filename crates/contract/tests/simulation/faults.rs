@@ -13,7 +13,7 @@ use super::store::server::Data;
 /// How many snapshots of each server are kept. Together they span a TTL.
 const SNAPSHOTS: u32 = 12;
 
-/// Without this record a shard needs all other shards, which would excuse too much.
+/// Without this record, each shard depends on all others, which would excuse too many errors.
 const LIST_OF_SHARDS: &str = "leasehold:shards";
 
 struct CrashLoop {
@@ -29,7 +29,7 @@ pub(super) struct Faults {
     next_snapshot: Duration,
     snapshots: VecDeque<Vec<Data>>,
     crash_loop: Option<CrashLoop>,
-    /// If set, all faults hit this process and this server, so the others have no excuse.
+    /// If set, all faults hit this process and this server, so errors elsewhere are never excused.
     victims: Option<(usize, usize)>,
 }
 
@@ -69,7 +69,7 @@ impl Faults {
         }
     }
 
-    /// Returns what the fault has hit, and when it ends. `None` if it cannot happen now.
+    /// Returns the fault's target and end time, or `None` if the fault cannot be injected now.
     fn inject(
         &mut self,
         fault: Fault,
@@ -120,7 +120,7 @@ impl Faults {
                 run.network.lock().outages.insert(server, (outage, until));
                 return Some((Target::Server(server), until));
             }
-            // A server that is always in quarantine would show nothing.
+            // A server that is always in quarantine would test nothing.
             Fault::Rollback if run.had_trouble(now, |it| it.fault == fault) && !dice.one_in(6) => {
                 return None;
             }

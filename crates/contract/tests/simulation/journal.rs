@@ -1,4 +1,4 @@
-//! The true time of a run, its trace, and the names of all that it has reached.
+//! The true time of a run, its trace, and the names it has covered.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -6,7 +6,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// A moment of a run. All processes are on one thread, so their steps have an order.
+/// A point in a run. All processes share one thread, so their steps are totally ordered.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Stamp {
     pub(super) step: u64,
@@ -49,7 +49,7 @@ impl Journal {
         self.state().now.time
     }
 
-    /// A moment after all earlier ones.
+    /// Returns a stamp that is later than all previous ones.
     pub(super) fn stamp(&self) -> Stamp {
         let mut state = self.state();
         state.now.step += 1;
@@ -62,7 +62,7 @@ impl Journal {
         }
     }
 
-    /// Notes that a method of the store or a part of the library has done its work.
+    /// Records that a store method or a library feature was exercised.
     pub(super) fn reach(&self, name: &'static str) {
         let state = &mut *self.state();
         (state.now.step, name).hash(&mut state.digest);
@@ -73,7 +73,7 @@ impl Journal {
         self.state().reached.clone()
     }
 
-    /// A hash of all that was reached, in its order.
+    /// Returns a hash of everything that was exercised, in order.
     pub(super) fn digest(&self) -> u64 {
         self.state().digest.finish()
     }

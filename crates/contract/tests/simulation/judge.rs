@@ -1,6 +1,8 @@
-//! The list of all rules, and the rules for every hold. Each workload has the rules of its feature.
+//! The list of all rules, and the checks that apply to every hold. Each workload checks the rules
+//! of its own feature.
 //!
-//! A rule is excused only by the fault that its page names, at the process or server concerned.
+//! A violation is only excused by the fault that the documentation names, and only on the affected
+//! process or server.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,9 +23,9 @@ use super::store::server::{LongWaiter, Server};
 
 listed! {
     enum Rule {
-        /// The units of the holders of a key fit into its limit.
+        /// The units held on a key never exceed its limit.
         Exclusion,
-        /// A holder has a greater fence than each earlier holder that it excludes.
+        /// A holder's fencing token is greater than that of every earlier holder that it excludes.
         FencesGrow,
         /// The store has a hold for as long as its holder may act.
         HoldIsInTheStore,
@@ -31,67 +33,70 @@ listed! {
         DeadlineIsWithinTheLease,
         /// Nobody but an operator revokes a hold that is in use.
         HoldIsNotRevoked,
-        /// A healthy process loses no hold at a healthy server.
+        /// A healthy process never loses a hold on a healthy server.
         LossHasACause,
-        /// A healthy waiter with a long TTL keeps its lease short, so that its death costs little.
+        /// A healthy waiter with a long TTL keeps its lease short, so that its crash delays others
+        /// little.
         WaiterHasAShortLease,
         /// A hold ends at `max_hold`.
         MaxHold,
-        /// A call fails only as its page says.
+        /// A call only fails as documented.
         ErrorHasACause,
         /// After the faults, each task is served.
         Progress,
-        /// A TTL after the last turn, the store has no claim, although the clients are open.
+        /// One TTL after the last turn, the store has no claims, even though the clients are open.
         NoClaimIsLeft,
-        /// A closed client has no task.
+        /// A closed client has no running tasks.
         NoTaskIsLeft,
         NoPanic,
         /// Nobody overtakes a healthy waiter.
         Fifo,
-        /// A try gets a key, or a member of a pool, that is free at a healthy server.
+        /// A try-lock gets a key or pool member that is free on a healthy server.
         FreeKeyIsGranted,
-        /// A request that is repeated with its id gets the hold or place of its first copy.
+        /// A request retried with the same id gets the hold or queue position of the first attempt.
         RepeatGetsTheSameClaim,
-        /// The guards of several keys come in the order of their locks.
+        /// The guards of several keys are returned in the order of their locks.
         GuardsAreInOrder,
         /// Only a wait in a cycle fails as a deadlock.
         DeadlockIsReal,
         /// The leader of an election is never a freeze.
         FreezeDoesNotLead,
-        /// An observer sees the terms in their order.
+        /// An observer sees terms in increasing order.
         TermsGrow,
-        /// No run begins for a period or a version that has succeeded.
+        /// No run starts for a period or version that has already succeeded.
         JobRunsOnce,
-        /// A job counts as done only if its work has ended.
+        /// A job counts as done only if its work has finished.
         DoneJobHasRun,
         PausedJobDoesNotRun,
-        /// No work begins for an id that is done.
+        /// No work starts for an id that is done.
         IdIsProcessedOnce,
         /// A later delivery gets the result of finished work with the same payload.
         ResultIsStored,
-        /// The work of a transaction takes effect as a whole, and at most once for its id.
+        /// A transaction takes effect atomically, and at most once per id.
         TransferIsWhole,
-        /// A transaction succeeds if it has committed, and fails if it has not, unless it says "unknown".
+        /// A transaction succeeds if and only if it committed, unless it reports an unknown
+        /// outcome.
         CommitIsReported,
-        /// The fleet keeps to the bound of its limiter.
+        /// The fleet stays within its limiter's bound.
         RateIsKept,
-        /// A worker begins a partition only after its own earlier work on it has ended.
+        /// A worker starts on a partition only after its own earlier work on it has finished.
         PartitionRunsOnce,
-        /// Each partition at a healthy server gets an owner.
+        /// Each partition on a healthy server gets an owner.
         PartitionsHaveOwners,
         /// A healthy worker gets its share, whatever happens to the others.
         WorkerHasItsShare,
-        /// A smaller number never gets the lock after a greater one.
+        /// A lower sequence number never gets the lock after a higher one.
         SequenceGrows,
-        /// The greatest number that `why` shows is at least that of each deployment so far.
+        /// The highest sequence number that `why` shows is at least that of every deployment so
+        /// far.
         GreatestNumberIsKept,
-        /// A request is superseded only by one that has begun, or that still waits.
+        /// A request is only superseded by one that has started or is still waiting.
         SuccessorExists,
         /// No request is superseded by one with the same number.
         EqualNumbersQueue,
-        /// Nobody new gets a frozen key.
+        /// A frozen key gets no new holder.
         FreezeKeepsOut,
-        /// A move to another store keeps the records, and the fences grow.
+        /// Moving to another store preserves the records, and fencing tokens keep increasing.
         MoveKeepsAll,
     }
 }
@@ -103,9 +108,9 @@ pub(super) struct Hold {
     pub(super) key: Key,
     pub(super) share: Share,
     pub(super) fence: Fence,
-    /// A moment before the call that returned it.
+    /// A time before the call that returned the hold.
     pub(super) asked: Stamp,
-    /// The first and the last moment at which its holder found that it may act.
+    /// The first and last times at which the holder found that it may act.
     pub(super) from: Stamp,
     pub(super) to: Stamp,
 }
@@ -138,12 +143,12 @@ impl Judge {
         self.run.server(key, |server| server.ledger.is_void(fence))
     }
 
-    /// The holds for which the promises count.
+    /// Returns the holds to which the guarantees apply.
     pub(super) fn holds(&self) -> Vec<Hold> {
         self.holds.borrow().iter().filter(|it| !self.is_void(&it.key, it.fence)).cloned().collect()
     }
 
-    /// A holder begins to act. Returns the number of its hold.
+    /// Records that a holder starts to act. Returns the index of its hold.
     pub(super) fn begins(&self, hold: Hold) -> usize {
         self.run.journal.trace(format_args!("p{} begins {hold:?}", hold.process));
         let number = self.holds.borrow().len();
@@ -152,7 +157,7 @@ impl Judge {
         number
     }
 
-    /// The library has just told a holder that it may act.
+    /// Records that the library just told a holder that it may act.
     pub(super) fn acts(&self, number: usize) {
         let hold = &mut self.holds.borrow_mut()[number];
         hold.to = self.run.journal.stamp();
@@ -163,8 +168,8 @@ impl Judge {
         }
     }
 
-    /// The library has just told a holder that its deadline is `left` away. Checking the promise
-    /// itself finds a wrong deadline without waiting for the outage that would expose it.
+    /// Records that the library just told a holder that its deadline is `left` away. Checking this
+    /// directly finds a wrong deadline without needing the outage that would expose it.
     pub(super) fn relies(&self, number: usize, left: Duration) {
         let hold = &self.holds.borrow()[number];
         if !self.is_void(&hold.key, hold.fence) {
@@ -173,7 +178,7 @@ impl Judge {
         }
     }
 
-    /// The library has told a holder of a loss before any `max_hold`.
+    /// Records that the library signalled a loss that was not caused by `max_hold`.
     pub(super) fn loses(&self, number: usize) {
         let hold = &self.holds.borrow()[number];
         self.run.journal.trace(format_args!("p{} loses {hold:?}", hold.process));
@@ -188,7 +193,7 @@ impl Judge {
         self.check(Rule::LossHasACause, has_cause, format_args!("{end:?} {hold:?}"));
     }
 
-    /// A turn has ended with an error that its workload does not expect.
+    /// Records that a turn failed with an error that its workload does not expect.
     pub(super) fn fails(&self, process: usize, began: Stamp, error: &Error) {
         let (run, plan) = (&self.run, &self.run.plan);
         run.journal.trace(format_args!("p{process} fails: {error}"));
@@ -199,7 +204,7 @@ impl Judge {
         let has_cause = match error.kind() {
             ErrorKind::TimedOut => true,
             ErrorKind::Lost => had_trouble || ends_holds,
-            // A wait whose place is ended again and again reports this as trouble.
+            // A waiter that is revoked repeatedly reports this error.
             ErrorKind::SessionEnded if plan.has_operator() => true,
             kind => had_trouble && kind.is_transient(),
         };
@@ -212,21 +217,21 @@ impl Judge {
         if !run.plan.kind.guarantees().shortens {
             return;
         }
-        // Another hold of the session, or a slow request, may lengthen the lease after a heartbeat.
+        // Another hold in the session, or a slow request, may extend the lease after a heartbeat.
         let most = run.plan.soon() + HEARTBEAT;
         for LongWaiter { process, key, is_detached, time } in
             run.network.lock().servers.iter().flat_map(Server::long_waiters)
         {
-            // A call may end between the two requests. Its caller comes again within this time.
+            // A call may end between the two requests. Its caller calls again within this time.
             let pause = if is_detached { LEASE / 2 } else { Duration::ZERO };
             if run.was_healthy(run.journal.time(), process, &key) {
-                let detail = format_args!("p{process} has had its whole TTL on {key} for {time:?}");
+                let detail = format_args!("p{process} has had its full TTL on {key} for {time:?}");
                 self.check(Rule::WaiterHasAShortLease, time <= most + pause, detail);
             }
         }
     }
 
-    /// Compares the holds with each other, without asking the store.
+    /// Checks the holds against each other, without consulting the store.
     pub(super) fn check_history(&self) {
         let held = |Hold { key, share, fence, from, to, .. }| {
             let [from, to] = [from, to].map(|at| Moment::from_nanos(at.step));

@@ -1,4 +1,4 @@
-//! A machine of the simulation, with a clock and random numbers of its own.
+//! A simulated machine, with its own clock and random numbers.
 
 use std::time::Duration;
 
@@ -11,14 +11,14 @@ use super::dice::Dice;
 
 /// A runtime with a paused clock.
 pub(super) struct Machine {
-    /// The tasks of the workloads. Those of the library are in the runtime.
+    /// The workload tasks. The library's tasks run on the runtime.
     pub(super) tasks: LocalSet,
     runtime: Runtime,
     /// How fast its clock runs.
     rate: f64,
     /// Determines the random numbers that the library draws.
     dice: Dice,
-    /// The time that its clock showed at the beginning of the run.
+    /// The clock's reading at the start of the run.
     began: Instant,
     /// The true time until which it has run.
     ran_until: Duration,
@@ -27,19 +27,19 @@ pub(super) struct Machine {
 impl Machine {
     pub(super) fn new(rate: f64, dice: Dice) -> Self {
         let runtime = Builder::new_current_thread().enable_time().start_paused(true).build();
-        let runtime = runtime.expect("a runtime");
+        let runtime = runtime.expect("failed to build a runtime");
         let began = runtime.block_on(async { Instant::now() });
         Self { tasks: LocalSet::new(), runtime, rate, dice, began, ran_until: Duration::ZERO }
     }
 
-    /// Does something with the clock and the random numbers of this machine.
+    /// Runs `work` with this machine's clock and random numbers.
     pub(super) fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
         clock::simulate_from(self.began, self.dice.bits());
         let _runtime = self.runtime.enter();
         work()
     }
 
-    /// Runs between these true times. If it stood still before, its clock jumps.
+    /// Runs between these true times. If the machine was stalled, its clock jumps forward.
     pub(super) fn run(&mut self, from: Duration, until: Duration) {
         clock::simulate_from(self.began, self.dice.bits());
         let has_stood = std::mem::replace(&mut self.ran_until, until) < from;
@@ -48,7 +48,7 @@ impl Machine {
             if has_stood {
                 tokio::time::advance(shown(from).saturating_duration_since(Instant::now())).await;
             }
-            // sleep: the clock is paused, so this runs all that is due until then.
+            // sleep: the clock is paused, so this runs everything that is due by then.
             tokio::time::sleep_until(shown(until)).await;
         });
     }
@@ -76,6 +76,6 @@ fn a_simulated_clock_runs_at_its_rate() {
         }
         let passed = machine.enter(|| machine.began.elapsed());
         let expected = tick.mul_f64(1000.0 * rate);
-        assert!(passed.abs_diff(expected) < tick, "{passed:?} and not {expected:?}");
+        assert!(passed.abs_diff(expected) < tick, "expected {expected:?}, got {passed:?}");
     }
 }

@@ -1,14 +1,14 @@
-//! The mix of store, options, features and faults that a seed draws.
+//! The combination of store, options, features and faults that a seed selects.
 //!
-//! Most seeds have only a few features and faults. With all of them at once, no key would ever be
-//! idle, and each error would have an excuse.
+//! Most seeds use only a few features and faults. With all of them at once, no key would ever be
+//! idle, and every error would be excused.
 
 use std::time::Duration;
 
 use super::dice::Dice;
 use super::store::kind::Kind;
 
-/// An enum with the list of its variants, so that the seeds and the coverage miss none.
+/// Defines an enum with a list of its variants, so that seeds and coverage include them all.
 macro_rules! listed {
     ($(#[$doc:meta])* enum $name:ident { $($(#[$each:meta])* $variant:ident,)* }) => {
         $(#[$doc])*
@@ -46,32 +46,32 @@ listed! {
 
 listed! {
     enum Fault {
-        /// A process is killed, and starts again.
+        /// A process is killed and restarted.
         Kill,
-        /// The same every few seconds, for several TTLs.
+        /// A process is killed and restarted every few seconds, for several TTLs.
         CrashLoop,
-        /// A process stands still.
+        /// A process is paused.
         Stall,
         /// The future of one task is not polled, while its session is renewed.
         Unpolled,
-        /// The messages of a process are delayed, reordered, repeated and lost.
+        /// A process's messages are delayed, reordered, duplicated and lost.
         BadNetwork,
-        /// Some requests of a process arrive up to six TTLs after it gave them up.
+        /// Some of a process's requests arrive up to six TTLs after it abandoned them.
         LateRequests,
-        /// The responses to a process arrive just before it would give up on them.
+        /// Responses to a process arrive just before it would time out.
         SlowResponses,
-        /// One server refuses all requests, or is silent.
+        /// One server refuses all requests, or does not respond.
         Outage,
-        /// One server returns to an older state, as its [`Kind`] does in a crash or a failover.
+        /// One server reverts to an older state, as its [`Kind`] does after a crash or failover.
         Rollback,
-        /// Only the records of one server return to an older state.
+        /// Only the records of one server revert to an older state.
         RecordRollback,
         /// One record is deleted.
         Eviction,
     }
 }
 
-/// The keys with a special use. Any other key is a mutex, or a read-write lock.
+/// Keys with a special purpose. Any other key is a mutex or a read-write lock.
 pub(super) const SEMAPHORE: &str = "semaphore";
 pub(super) const SLOTS: &str = "slots";
 pub(super) const OFFICE: &str = "office";
@@ -96,7 +96,7 @@ pub(super) struct Plan {
     pub(super) shards: usize,
     pub(super) features: Vec<Feature>,
     pub(super) faults: Vec<Fault>,
-    /// The keys on which the features meet.
+    /// The keys that the features share.
     pub(super) keys: Vec<&'static str>,
     /// The longest TTL of all processes.
     pub(super) ttl: Duration,
@@ -104,11 +104,11 @@ pub(super) struct Plan {
     pub(super) pause: Duration,
     /// The mean time between two faults.
     pub(super) between_faults: Duration,
-    /// The part of the healthy messages that take a tick. The others take a millisecond.
+    /// The fraction of healthy messages that take a tick. The others take a millisecond.
     pub(super) slow_messages: f64,
     /// How fast the clock of the store runs.
     pub(super) store_rate: f64,
-    /// How long a server that puts holds back grants nothing new after a rollback.
+    /// How long a server that restores holds makes no new grants after a rollback.
     pub(super) quarantine: Duration,
     pub(super) processes: Vec<Options>,
 }
@@ -119,7 +119,7 @@ impl Plan {
         let kind = dice.pick(Kind::ALL);
         let ttl = Duration::from_secs(dice.pick(&[1, 1, 2, 5, 10, 30, 40, 45, 60, 60, 150]));
         let mut features = dice.sample(Feature::ALL, dice.pick(&[1, 2, 2, 3, 3, 4, 6]));
-        // These two meet all other features.
+        // These two interact with all other features.
         features.extend(dice.one_in(3).then_some(Feature::Locks));
         features.extend(dice.one_in(6).then_some(Feature::Freezes));
         features.retain(|feature| *feature != Feature::Freezes || kind.guarantees().freezes);
@@ -169,35 +169,36 @@ impl Plan {
         self.features.contains(&feature)
     }
 
-    /// Whether somebody may end the claims of others on the shared keys.
+    /// Returns whether an operator may revoke claims on the shared keys.
     pub(super) fn has_operator(&self) -> bool {
         self.has(Feature::Freezes) || self.has(Feature::Breaks)
     }
 
-    /// The time for which each process runs before the next one does. So the clocks differ by a
-    /// tick besides their drift, and both together must fit into the library's margin of a tenth.
+    /// Returns how long each process runs before the next one does. Clocks therefore differ by a
+    /// tick in addition to their drift, and the sum must fit within the library's 10% margin.
     pub(super) fn tick(&self) -> Duration {
         let ticks = self.processes.iter().map(|options| options.ttl / 64);
         ticks.fold(Duration::from_millis(200), Duration::min)
     }
 
-    /// The time in which faults happen.
+    /// Returns the length of the phase in which faults occur.
     pub(super) fn troubled(&self) -> Duration {
         self.ttl * 5 + Duration::from_secs(10)
     }
 
-    /// How long a fault may have effects after its end: a lease lapses, and a waiter asks again.
+    /// Returns how long a fault's effects may last after it ends: a lease expires, and a waiter
+    /// retries.
     pub(super) fn aftermath(&self) -> Duration {
         self.ttl * 5 / 4 + Duration::from_secs(6)
     }
 
-    /// A time in which a healthy store answers several requests.
+    /// Returns a time within which a healthy store responds to several requests.
     pub(super) fn soon(&self) -> Duration {
         self.tick() * 12
     }
 }
 
-/// Two clocks differ by up to 8 %.
+/// Returns a random clock rate. Two clocks differ by up to 8%.
 pub(super) fn clock_rate(dice: &Dice) -> f64 {
     0.96 + 0.08 * dice.fraction()
 }

@@ -17,7 +17,7 @@ use super::run::{Phase, Run};
 use super::store::server::Peer;
 use super::task::{Task, Workload, pass};
 
-/// All that a process needs to start.
+/// Everything that a process needs to start.
 pub(super) struct Program {
     pub(super) run: Rc<Run>,
     pub(super) judge: Rc<Judge>,
@@ -27,7 +27,7 @@ pub(super) struct Program {
 /// The state of a task, as the world sees it.
 #[derive(Default)]
 pub(super) struct Status {
-    /// Whether a turn that began after the faults has succeeded.
+    /// Whether a turn that started after the fault phase has succeeded.
     pub(super) is_served: Cell<bool>,
     pub(super) has_ended: Cell<bool>,
     pub(super) unpolled_until: Cell<Duration>,
@@ -54,7 +54,8 @@ impl Process {
             builder = builder.max_hold(most);
         }
         let own = builder.clone().linger(options.linger).quantum(options.quantum);
-        let client = machine.enter(|| own.history(options.history).build()).expect("a client");
+        let client =
+            machine.enter(|| own.history(options.history).build()).expect("invalid client");
         let mut tasks = Vec::new();
         for (feature, workload) in workloads {
             for _ in 0..workload.tasks(process, dice) {
@@ -82,8 +83,10 @@ impl Process {
     }
 
     pub(super) fn close(&mut self) {
-        let client = self.client.take().expect("it is closed once");
-        self.machine.tasks.spawn_local(async { client.close().await.expect("a healthy store") });
+        let client = self.client.take().expect("the client is already closed");
+        self.machine
+            .tasks
+            .spawn_local(async { client.close().await.expect("failed to close the client") });
     }
 }
 

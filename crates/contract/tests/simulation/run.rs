@@ -1,4 +1,4 @@
-//! The facts of one run: its plan, its store, and the faults so far.
+//! The state of one run: its plan, its store, and the faults so far.
 
 use std::cell::{Cell, RefCell};
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub(super) enum Phase {
     Troubled,
     /// Work is short, and callers wait until they are served.
     Calm,
-    /// No task begins another turn.
+    /// No task starts another turn.
     Ending,
 }
 
@@ -30,11 +30,11 @@ pub(super) enum Phase {
 pub(super) enum Target {
     Process(usize),
     Server(usize),
-    /// The loss of a record excuses only what [`Run::record_losses`] is asked about.
+    /// A lost record only excuses the rules that consult [`Run::record_losses`].
     Records(usize),
 }
 
-/// A fault that has begun.
+/// An injected fault.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Trouble {
     pub(super) fault: Fault,
@@ -75,25 +75,25 @@ impl Run {
         })
     }
 
-    /// The store of the fleet, for one process.
+    /// Returns one process's handle to the fleet's store.
     pub(super) fn store(&self, peer: Peer) -> Arc<dyn Store> {
         if self.plan.shards == 1 {
             return self.link(peer, 0);
         }
         let links = (0..self.plan.shards).map(|server| self.link(peer, server));
-        Arc::new(Shards::new(links.collect()).expect("shards"))
+        Arc::new(Shards::new(links.collect()).expect("invalid shards"))
     }
 
     pub(super) fn shard_of(&self, key: &Key) -> usize {
         self.shards.of(key)
     }
 
-    /// Looks into the server of a key, without the network.
+    /// Accesses the server of a key directly, bypassing the network.
     pub(super) fn server<T>(&self, key: &Key, look: impl FnOnce(&mut Server) -> T) -> T {
         look(&mut self.network.lock().servers[self.shard_of(key)])
     }
 
-    /// Whether a fault that `counts` may have had an effect since this time.
+    /// Returns whether a fault that matches `counts` may have had an effect since this time.
     pub(super) fn had_trouble(&self, since: Duration, counts: impl Fn(&Trouble) -> bool) -> bool {
         let earliest = since.saturating_sub(self.plan.aftermath());
         let is_recent = |it: &Trouble| it.until >= earliest;
@@ -101,13 +101,13 @@ impl Run {
         self.troubles.borrow().iter().any(|it| is_recent(it) && matters(it))
     }
 
-    /// Whether this process and the server of this key have been healthy since this time.
+    /// Returns whether this process and this key's server have been healthy since this time.
     pub(super) fn was_healthy(&self, since: Duration, process: usize, key: &Key) -> bool {
         let own = [Target::Process(process), Target::Server(self.shard_of(key))];
         !self.had_trouble(since, |trouble| own.contains(&trouble.target))
     }
 
-    /// The moments at which a fault has changed this record.
+    /// Returns the times at which a fault changed this record.
     pub(super) fn record_losses(&self, key: &str) -> Vec<Stamp> {
         let network = self.network.lock();
         let all = network.servers.iter().flat_map(|server| &server.ledger.lost_records);

@@ -1,4 +1,4 @@
-//! A model of the real stores: their abilities, their network, and what they forget.
+//! A model of the real stores: their capabilities, their network, and the data they can lose.
 
 mod assumptions;
 pub(super) mod kind;

@@ -14,10 +14,10 @@ use super::judge::{Hold, Judge, Rule};
 use super::plan::{Options, SEMAPHORE};
 use super::run::{Phase, Run};
 
-/// The use of one feature, and its rules. All tasks of a run share one value.
+/// Exercises one feature and checks its rules. All tasks in a run share one instance.
 #[async_trait(?Send)]
 pub(super) trait Workload {
-    /// How many tasks this process has for it.
+    /// Returns how many tasks this process runs for the workload.
     fn tasks(&self, process: usize, dice: &Dice) -> usize {
         dice.pick(&[0, 1, 1, 2, 3]).max(usize::from(process == 0))
     }
@@ -25,10 +25,10 @@ pub(super) trait Workload {
     /// Uses the feature once. The future is dropped if its process is killed.
     async fn turn(&self, task: &Task) -> Result<()>;
 
-    /// Applies the rules about a present state, every few ticks.
+    /// Checks the rules about the current state. Called every few ticks.
     fn watch(&self, _run: &Run, _judge: &Judge) {}
 
-    /// Applies the rules about the whole run.
+    /// Checks the rules about the whole run.
     fn review(&self, _run: &Run, _judge: &Judge) {}
 }
 
@@ -37,7 +37,7 @@ pub(super) struct Task {
     pub(super) judge: Rc<Judge>,
     pub(super) process: usize,
     pub(super) options: Options,
-    /// The client of the process, and the builder of another one with the same store and TTL.
+    /// The process's client, and a builder for another one with the same store and TTL.
     pub(super) client: Client,
     pub(super) builder: ClientBuilder,
     pub(super) dice: Dice,
@@ -48,8 +48,8 @@ pub(super) async fn pass(time: Duration) {
     tokio::time::sleep(time).await;
 }
 
-/// Whether a limited wait ran out before the first answer about its present key. A wait with
-/// several steps can end so at a healthy store.
+/// Returns whether a wait timed out before the first response about its current key. A wait with
+/// several steps can end this way even on a healthy store.
 pub(super) fn ran_out_unanswered(error: &Error) -> bool {
     error.to_string().contains("the store did not answer within")
 }
@@ -63,7 +63,7 @@ impl Task {
         self.run.journal.trace(format_args!("p{} {what}", self.process));
     }
 
-    /// Notes that these parts of the public API have done their work.
+    /// Records that these parts of the public API were exercised.
     pub(super) fn reach(&self, names: &[&'static str]) {
         for name in names {
             self.run.journal.reach(name);
@@ -74,12 +74,12 @@ impl Task {
         self.run.phase.get() == Phase::Troubled
     }
 
-    /// Whether the caller does not wait. After the faults, each caller waits until it is served.
+    /// Decides whether the caller uses a try-lock. After the fault phase, every caller waits.
     pub(super) fn only_tries(&self) -> bool {
         self.is_troubled() && self.dice.one_in(4)
     }
 
-    /// How long the caller waits.
+    /// Chooses the caller's timeout.
     pub(super) fn patience(&self) -> Duration {
         if self.is_troubled() && self.dice.one_in(2) {
             return self.run.plan.soon() + self.dice.up_to(self.run.plan.ttl / 3);
@@ -100,7 +100,7 @@ impl Task {
         tokio::time::timeout(self.dice.up_to(most), call).await.ok().transpose()
     }
 
-    /// A lock on `key` with any share that the key allows.
+    /// Returns a lock on `key` with a random share that the key allows.
     pub(super) fn lock_of(&self, client: &Client, key: &str) -> Result<(Lock, Share)> {
         if key == SEMAPHORE {
             let share = Share { units: self.dice.pick(&[1, 1, 2, 3]), limit: 3 };
@@ -113,13 +113,13 @@ impl Task {
         })
     }
 
-    /// Locks on up to three of the shared keys.
+    /// Returns locks on up to three of the shared keys.
     pub(super) fn some_locks(&self, client: &Client) -> Result<(Vec<Lock>, Vec<Share>)> {
         let keys = self.dice.sample(&self.run.plan.keys, self.dice.pick(&[2, 3]));
         keys.into_iter().map(|key| self.lock_of(client, key)).collect()
     }
 
-    /// Takes a lock in any way. `None` if the caller has given up.
+    /// Acquires a lock in a random way. Returns `None` if the caller gave up.
     pub(super) async fn acquire(&self, lock: &Lock) -> Result<Option<Guard>> {
         if self.only_tries() {
             return lock.try_lock().await;
@@ -134,9 +134,9 @@ impl Task {
         Ok(())
     }
 
-    /// Checks that a try which got nothing had no free key to get.
+    /// Checks that none of the keys was free when a try-lock failed.
     pub(super) async fn check_refusal(&self, locks: &[Lock], asked: Stamp) {
-        // Another task of this client may be ahead, with a request that is still on its way.
+        // Another task of this client may be ahead, with a request that is still in flight.
         pass(self.run.plan.soon()).await;
         for key in locks.iter().map(Lock::key) {
             if self.run.was_healthy(asked.time, self.process, key) {
@@ -158,18 +158,18 @@ impl Task {
         })
     }
 
-    /// Tells the judge of a new hold, and returns its number.
+    /// Reports a new hold to the judge, and returns its index.
     pub(super) fn begin(&self, key: &Key, share: Share, fence: Fence, asked: Stamp) -> usize {
         let (process, key, from) = (self.process, key.clone(), self.now());
         self.judge.begins(Hold { process, key, share, fence, asked, from, to: from })
     }
 
-    /// Whether the holder may act, and no fault has ended the promises of its hold.
+    /// Returns whether the holder may act and no fault has voided the hold's guarantees.
     pub(super) fn really_holds(&self, guard: &Guard) -> bool {
         guard.check().is_ok() && !self.judge.is_void(guard.key(), guard.fence())
     }
 
-    /// Works under a guard for some time. Returns whether the hold has lasted.
+    /// Works under a guard for a random time. Returns whether the lock was held throughout.
     pub(super) async fn work(&self, guard: &Guard, share: Share, asked: Stamp) -> bool {
         self.work_until(guard, share, asked, pass(self.length_of_work())).await
     }
@@ -187,7 +187,7 @@ impl Task {
         let (hold, began) = (self.begin(guard.key(), share, guard.fence(), asked), clock::now());
         let mut end = std::pin::pin!(end);
         loop {
-            // The last moment before the signal of a loss is the most dangerous one.
+            // The moment just before a loss is signalled is the most dangerous one.
             let last = guard.remaining().saturating_sub(Duration::from_millis(2));
             let step = last.clamp(Duration::from_millis(1), self.options.ttl / 4);
             let has_ended = tokio::time::timeout(step, &mut end).await.is_ok();

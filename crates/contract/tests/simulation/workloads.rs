@@ -1,4 +1,4 @@
-//! A file for each feature, with its use and the promises of its page.
+//! One module per feature, which exercises it and checks its documented guarantees.
 
 mod breaks;
 mod deadlocks;

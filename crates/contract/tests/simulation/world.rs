@@ -1,4 +1,4 @@
-//! The course of a run: faults, calm, the end of the processes, and a move to another store.
+//! The phases of a run: faults, calm, process shutdown, and a move to another store.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,7 +20,7 @@ use super::workloads;
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Outcome {
     pub(super) broken: BTreeMap<Rule, String>,
-    /// The names of the methods, primitives, rules and faults that the run has reached.
+    /// The names of the methods, primitives, rules and faults that the run covered.
     pub(super) reached: BTreeSet<String>,
     pub(super) holds: usize,
     pub(super) time: Duration,
@@ -28,7 +28,7 @@ pub(super) struct Outcome {
 }
 
 thread_local! {
-    /// The last panic on this thread. Tokio would swallow that of a task.
+    /// The last panic on this thread. Tokio would otherwise swallow a task's panic.
     static PANIC: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
@@ -72,9 +72,9 @@ struct World {
 impl World {
     fn play(mut self) {
         let (run, judge) = (Rc::clone(&self.program.run), Rc::clone(&self.program.judge));
-        // The first request writes the list of the shards, for which all of them must answer.
+        // The first request writes the shard list, which requires every shard to respond.
         let store = run.store(Peer::default());
-        self.alone(async move { drop(store.keys("").await.expect("a healthy store")) });
+        self.alone(async move { drop(store.keys("").await.expect("the request failed")) });
         let start = |process| Process::start(&self.program, process, &self.dice);
         self.processes = (0..run.plan.processes.len()).map(start).collect();
         let mut faults = Faults::new(&run, self.dice.fork());
@@ -89,7 +89,7 @@ impl World {
         self.program.workloads.iter().for_each(|(_, workload)| workload.review(&run, &judge));
     }
 
-    /// Returns the times between which the processes have run.
+    /// Runs one tick, and returns its start and end times.
     fn tick(&mut self) -> (Duration, Duration) {
         let Program { run, judge, workloads } = &self.program;
         let from = run.journal.time();
@@ -110,7 +110,7 @@ impl World {
         (from, until)
     }
 
-    /// Does some work while no process runs.
+    /// Runs `work` after stopping all processes.
     fn alone(&mut self, work: impl Future<Output = ()> + 'static) {
         self.processes.clear();
         let mut machine = Machine::new(1.0, self.dice.fork());
@@ -121,7 +121,7 @@ impl World {
         }
     }
 
-    /// Goes on until nothing is `left`. The rule is broken if that takes longer than `most`.
+    /// Runs until `left` returns nothing. The rule is violated if that takes longer than `most`.
     fn drain<T: std::fmt::Debug>(
         &mut self,
         rule: Rule,
@@ -143,7 +143,8 @@ impl World {
 
     fn serve_all(&mut self) -> bool {
         let run = Rc::clone(&self.program.run);
-        // Long work ends, a quarantine and dead claims lapse, and the waiters of a long line poll.
+        // Enough time for long work to finish, a quarantine and dead claims to expire, and a long
+        // queue of waiters to poll.
         let most = run.plan.ttl * 6 + Duration::from_mins(10);
         run.journal.trace(format_args!("CALM"));
         run.phase.set(Phase::Calm);

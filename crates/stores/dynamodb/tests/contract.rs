@@ -58,14 +58,14 @@ pub(crate) async fn start() -> ServiceBench<CaseTable> {
 
 /// The essential cases that keep the emulator busy or wait for long. They only run nightly.
 const COSTLY: [&str; 8] = [
-    "a_far_holder_outlasts_many_near_waiters",
+    "a_distant_holder_survives_many_nearby_waiters",
     "a_hundred_contenders_hold_one_at_a_time",
-    "processes_in_turmoil_keep_the_rules",
-    "random_operations_agree_with_the_rule",
-    "rule_5_fences_grow_through_hand_overs",
+    "processes_keep_the_rules_under_random_faults",
+    "random_operations_match_the_reference_model",
+    "rule_5_fences_increase_across_handoffs",
     "twenty_waiters_are_served_in_order",
-    "a_waiter_outlasts_the_server",
-    "a_far_client_takes_turns_and_counts_from_its_request",
+    "a_waiter_survives_a_server_restart",
+    "a_distant_client_measures_its_lease_from_the_request",
 ];
 
 #[test]

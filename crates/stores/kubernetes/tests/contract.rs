@@ -70,17 +70,17 @@ fn run(cases: impl Iterator<Item = &'static str>, at_once: usize) {
 
 /// The essential cases that start the server again or keep it busy for long.
 const COSTLY: [&str; 11] = [
-    "a_far_holder_outlasts_many_near_waiters",
-    "hostile_keys_are_keys_like_any_other",
+    "a_distant_holder_survives_many_nearby_waiters",
+    "keys_with_special_characters_are_distinct",
     "keys_are_listed_by_literal_prefix",
-    "random_operations_agree_with_the_rule",
+    "random_operations_match_the_reference_model",
     "a_hundred_contenders_hold_one_at_a_time",
     "rule_3_loss_comes_before_the_deadline_without_the_server",
-    "rule_5_fences_grow_through_a_restart_of_the_server",
-    "rule_9_no_token_and_no_password_is_ever_shown",
-    "a_waiter_outlasts_the_server",
-    "a_hold_outlives_a_crash_of_the_server_where_that_is_promised",
-    "processes_in_turmoil_keep_the_rules",
+    "rule_5_fences_increase_across_server_restarts",
+    "rule_9_tokens_and_passwords_are_never_shown",
+    "a_waiter_survives_a_server_restart",
+    "a_hold_survives_a_server_crash_if_guaranteed",
+    "processes_keep_the_rules_under_random_faults",
 ];
 
 fn cheap_cases() -> impl Iterator<Item = &'static str> {
@@ -98,10 +98,10 @@ mod nightly {
 
     /// These cases need all that the server can do, so no other case runs beside them.
     const HEAVY: [&str; 6] = [
-        "a_far_holder_outlasts_many_near_waiters",
+        "a_distant_holder_survives_many_nearby_waiters",
         "a_hundred_contenders_hold_one_at_a_time",
-        "a_semaphore_of_a_hundred_never_exceeds_its_limit",
-        "contention_is_not_taken_for_a_store_that_is_away",
+        "a_hundred_contenders_never_exceed_a_semaphore",
+        "contention_is_not_mistaken_for_an_outage",
         "a_guard_outlives_its_ttl_and_renewals_are_shared",
         "five_thousand_keys_at_once",
     ];

@@ -68,7 +68,7 @@ fn a_standalone_server_excludes_in_the_essential_cases() {
     let server = Arc::new(Mongodb::with_login());
     // `test-needs.txt` gives each of these a server that no other case overloads.
     let is_apart =
-        |name: &str| ["a_far_holder_", "processes_in_"].iter().any(|it| name.starts_with(it));
+        |name: &str| ["a_distant_holder_", "processes_keep_"].iter().any(|it| name.starts_with(it));
     let cases = essential_cases().filter(|name| !is_apart(name));
     run_each(cases, 2, async || MongodbService::bench(Arc::clone(&server)));
 }

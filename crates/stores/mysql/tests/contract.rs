@@ -70,7 +70,7 @@ pub(crate) async fn mysql_9() -> ServiceBench<MysqlService> {
 fn run_the_essential_cases(options: MysqlOptions) {
     let server = Arc::new(options.start());
     // The far holder needs a server that no other case overloads, so it is a test of its own.
-    let cases = essential_cases().filter(|name| !name.starts_with("a_far_holder_"));
+    let cases = essential_cases().filter(|name| !name.starts_with("a_distant_holder_"));
     run_each(cases, 4, async || MysqlService::bench(Arc::clone(&server)));
 }
 

@@ -75,14 +75,14 @@ fn run(cases: impl Iterator<Item = &'static str>, at_once: usize) {
 
 /// The essential cases that keep the emulator busy for long.
 const COSTLY: [&str; 8] = [
-    "a_far_holder_outlasts_many_near_waiters",
+    "a_distant_holder_survives_many_nearby_waiters",
     "a_hundred_contenders_hold_one_at_a_time",
-    "hostile_keys_are_keys_like_any_other",
+    "keys_with_special_characters_are_distinct",
     "keys_are_listed_by_literal_prefix",
-    "of_many_clients_one_does_the_job",
-    "processes_in_turmoil_keep_the_rules",
-    "random_operations_agree_with_the_rule",
-    "rule_5_fences_grow_through_hand_overs",
+    "only_one_of_many_clients_runs_the_job",
+    "processes_keep_the_rules_under_random_faults",
+    "random_operations_match_the_reference_model",
+    "rule_5_fences_increase_across_handoffs",
 ];
 
 fn cheap_cases() -> impl Iterator<Item = &'static str> {
@@ -100,8 +100,8 @@ mod nightly {
 
     /// These cases need all that the emulator can do, so nothing runs beside them.
     const HEAVY: [&str; 4] = [
-        "a_far_holder_outlasts_many_near_waiters",
-        "contention_is_not_taken_for_a_store_that_is_away",
+        "a_distant_holder_survives_many_nearby_waiters",
+        "contention_is_not_mistaken_for_an_outage",
         "a_guard_outlives_its_ttl_and_renewals_are_shared",
         "five_thousand_keys_at_once",
     ];

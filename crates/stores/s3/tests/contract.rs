@@ -63,10 +63,10 @@ pub(crate) async fn start() -> ServiceBench<Folder> {
 /// SeaweedFS stalls racing writes for seconds, so these cases get a server of their own in the
 /// nightly run. The tests of the program run `doctor` and `once` too.
 const RACES: [&str; 4] = [
-    "a_far_holder_outlasts_many_near_waiters",
+    "a_distant_holder_survives_many_nearby_waiters",
     "a_hundred_contenders_hold_one_at_a_time",
-    "an_examination_measures_and_judges",
-    "of_many_clients_one_does_the_job",
+    "an_examination_reports_latency_and_findings",
+    "only_one_of_many_clients_runs_the_job",
 ];
 
 /// Each restart takes 15 s, so one test for all cases would take too long.

@@ -107,5 +107,5 @@ async fn start_shared() -> SqliteBench {
 #[test]
 #[ignore = "needs root"]
 fn users_and_containers_in_turmoil_keep_the_rules() {
-    leasehold_contract::run("processes_in_turmoil_keep_the_rules", start_shared);
+    leasehold_contract::run("processes_keep_the_rules_under_random_faults", start_shared);
 }

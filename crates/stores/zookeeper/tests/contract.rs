@@ -73,7 +73,7 @@ pub(crate) async fn start() -> ServiceBench<ZooKeeperService> {
 const HEAVY: [&str; 3] = [
     "five_thousand_keys_at_once",
     "two_thousand_sessions_at_once",
-    "processes_in_turmoil_keep_the_rules",
+    "processes_keep_the_rules_under_random_faults",
 ];
 
 /// The cases share a server, because the start of Java costs more than most of them.

@@ -8,11 +8,11 @@ use crate::benches;
 /// named cases would pass although they have shown nothing about it. Three other cases stop the
 /// server only in a last step or as one fault of many, and run without it.
 macro_rules! case {
-    (a_hold_outlives_a_crash_of_the_server_where_that_is_promised) => {
-        case!(not_run a_hold_outlives_a_crash_of_the_server_where_that_is_promised);
+    (a_hold_survives_a_server_crash_if_guaranteed) => {
+        case!(not_run a_hold_survives_a_server_crash_if_guaranteed);
     };
-    (a_waiter_outlasts_the_server) => {
-        case!(not_run a_waiter_outlasts_the_server);
+    (a_waiter_survives_a_server_restart) => {
+        case!(not_run a_waiter_survives_a_server_restart);
     };
     (an_examination_of_a_dead_server_is_an_error) => {
         case!(not_run an_examination_of_a_dead_server_is_an_error);
@@ -20,8 +20,8 @@ macro_rules! case {
     (rule_3_loss_comes_before_the_deadline_without_the_server) => {
         case!(not_run rule_3_loss_comes_before_the_deadline_without_the_server);
     };
-    (rule_5_fences_grow_through_a_restart_of_the_server) => {
-        case!(not_run rule_5_fences_grow_through_a_restart_of_the_server);
+    (rule_5_fences_increase_across_server_restarts) => {
+        case!(not_run rule_5_fences_increase_across_server_restarts);
     };
     (not_run $case:ident) => {
         #[test]
@@ -50,7 +50,7 @@ macro_rules! suite_without_control {
 
 fn on_redis(case: &str) {
     leasehold_contract::run(case, async || match case {
-        "hostile_keys_are_keys_like_any_other" => benches::redis_database(14).await,
+        "keys_with_special_characters_are_distinct" => benches::redis_database(14).await,
         "keys_are_listed_by_literal_prefix" => benches::redis_database(15).await,
         _ => benches::redis().await,
     });

@@ -40,15 +40,15 @@ const SAME: &[(&str, &[&str])] = &[
 
 /// The cases of the suite that show a property on every store that has it.
 const CASES: &[(Property, &str)] = &[
-    (Property::Processes, "processes_hold_one_at_a_time_as_far_as_the_store_reaches"),
+    (Property::Processes, "processes_exclude_each_other_on_a_shared_store"),
     // A machine that reaches the server by TCP does not differ from a process that does.
-    (Property::Machines, "processes_hold_one_at_a_time_as_far_as_the_store_reaches"),
+    (Property::Machines, "processes_exclude_each_other_on_a_shared_store"),
     (Property::Line, "twenty_waiters_are_served_in_order"),
-    (Property::Wakes, "a_hand_over_wakes_the_waiter"),
-    (Property::Counting, "a_semaphore_admits_its_limit_and_does_not_overtake"),
+    (Property::Wakes, "a_release_wakes_the_waiter"),
+    (Property::Counting, "a_semaphore_admits_its_limit_in_fifo_order"),
     (Property::Records, "a_record_is_read_as_it_was_written"),
-    (Property::SurvivesCrash, "a_hold_outlives_a_crash_of_the_server_where_that_is_promised"),
-    (Property::FencesSurviveCrash, "rule_5_fences_grow_through_a_restart_of_the_server"),
+    (Property::SurvivesCrash, "a_hold_survives_a_server_crash_if_guaranteed"),
+    (Property::FencesSurviveCrash, "rule_5_fences_increase_across_server_restarts"),
 ];
 
 fn crates() -> PathBuf {

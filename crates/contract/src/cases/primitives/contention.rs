@@ -28,13 +28,13 @@ const QUOTAS: &[(&str, u32)] = &[
     ("1/366d", 4),
 ];
 
-pub(crate) async fn a_store_takes_in_one_step_what_the_core_would(bench: &dyn Bench) {
+pub(crate) async fn an_atomic_take_matches_the_core_algorithm(bench: &dyn Bench) {
     let (store, mut random) = (bench.handle(), Random::new(11));
     for (number, (rate, burst)) in QUOTAS.iter().enumerate() {
-        let quota = Quota::new(rate.parse().expect("a rate"), *burst).expect("a quota");
+        let quota = Quota::new(rate.parse().expect("invalid rate"), *burst).expect("invalid quota");
         let (plain, _) = Order::new(quota, [1], 0);
         if permit_call(&*store) == Call::Write {
-            let taken = store.take(&key("k"), &plain).await.expect("answers");
+            let taken = store.take(&key("k"), &plain).await.expect("the request failed");
             assert_eq!(taken, Taken::Apart, "`takes_permits` is not set");
             return lacks(Need::Takes);
         }
@@ -43,12 +43,14 @@ pub(crate) async fn a_store_takes_in_one_step_what_the_core_would(bench: &dyn Be
             compare_one_step(&*store, &on, quota, round, &mut random).await;
         }
         // With a different rate, `take` declines and leaves the record unchanged.
-        let other = Quota::new("13/s".parse().expect("a rate"), 5).expect("a quota");
-        let taken = store.take(&on, &Order::new(other, [1], 0).0).await.expect("answers");
+        let other = Quota::new("13/s".parse().expect("invalid rate"), 5).expect("invalid quota");
+        let taken =
+            store.take(&on, &Order::new(other, [1], 0).0).await.expect("the request failed");
         assert_eq!(taken, Taken::Apart);
         // The same applies to a sliding window, as long as the record is a bucket.
         let window = Quota::per_period(quota.rate());
-        let taken = store.take(&on, &Order::new(window, [1], 0).0).await.expect("answers");
+        let taken =
+            store.take(&on, &Order::new(window, [1], 0).0).await.expect("the request failed");
         assert_eq!(taken, Taken::Apart);
         for round in 0..24 {
             compare_one_step(&*store, &on, window, round, &mut random).await;
@@ -69,9 +71,9 @@ async fn compare_one_step(
     let numbers = Order::new(quota, [1], 0).0.numbers();
     let owed = if round.is_multiple_of(3) { numbers.full } else { below(numbers.full) };
     let rest = if round.is_multiple_of(3) { numbers.full_rest } else { below(numbers.per_us) };
-    let reading = store.read(on).await.expect("answers");
-    let time = reading.at.expect("who counts has a clock");
-    let micros = u64::try_from(time.as_micros()).expect("fits");
+    let reading = store.read(on).await.expect("the request failed");
+    let time = reading.at.expect("a store that takes permits must report its time");
+    let micros = u64::try_from(time.as_micros()).expect("out of range");
     let at = match round % 4 {
         0 => micros - below(owed.min(3_600_000_000)),
         1 => micros,
@@ -80,7 +82,7 @@ async fn compare_one_step(
     };
     let rate = quota.rate();
     let (permits, burst) = (rate.permits(), quota.burst());
-    let period = u64::try_from(rate.period().as_nanos()).expect("fits");
+    let period = u64::try_from(rate.period().as_nanos()).expect("out of range");
     let parts = Parts { permits, period, burst, at, owed, rest };
     let meter = if quota.is_window() {
         // Some counters end before the step, and the others may fill the window or exceed it.
@@ -93,32 +95,32 @@ async fn compare_one_step(
     } else {
         Meter::from_parts(parts)
     };
-    let text = meter.expect("sound").text();
-    let record = Record::new(text.as_bytes(), Duration::from_hours(1)).expect("a record");
+    let text = meter.expect("invalid meter").text();
+    let record = Record::new(text.as_bytes(), Duration::from_hours(1)).expect("invalid record");
     let provided = Provided::Unchanged(reading.written.map(|written| written.version));
-    assert!(store.write(on, provided, &record).await.expect("answers"));
+    assert!(store.write(on, provided, &record).await.expect("the request failed"));
 
     let queue = (0..below(5)).map(|_| 1 + below(u64::from(burst.min(40))));
-    let queue: Vec<u32> = queue.map(|it| u32::try_from(it).expect("small")).collect();
+    let queue: Vec<u32> = queue.map(|it| u32::try_from(it).expect("too large")).collect();
     let (order, _) = Order::new(quota, queue, 0);
     let [calls, each] = [below(u64::from(burst)), 1 + below(100)].map(u32::try_from);
-    let order = order.ahead(calls.expect("small"), each.expect("small"));
+    let order = order.ahead(calls.expect("too large"), each.expect("too large"));
     let order =
         if round % 7 == 6 && quota.is_window() { Order::reserving(quota, burst) } else { order };
     let order = order.spent_within(Duration::from_nanos(below(2) * 62_500_001));
-    let taken = store.take(on, &order).await.expect("answers");
+    let taken = store.take(on, &order).await.expect("the request failed");
     let Taken::Drawn(drawn) = taken else { panic!("{text} {order:?}: {taken:?}") };
     let now = Duration::from_micros(drawn.meter.parts().at);
-    let expected = order.fill(Some(text.as_bytes()), now).expect("of this rate");
+    let expected = order.fill(Some(text.as_bytes()), now).expect("the rate differs");
     assert_eq!(drawn, expected.0, "{text} {order:?}");
-    let kept = store.read(on).await.expect("answers").written.expect("kept").value;
+    let kept = store.read(on).await.expect("the request failed").written.expect("no record").value;
     let wanted = expected.1.as_ref().map_or(text.as_bytes(), Record::value);
     assert_eq!(String::from_utf8_lossy(&kept), String::from_utf8_lossy(wanted));
 }
 
 /// One client's observations.
 #[derive(Default)]
-struct Seen {
+struct Observations {
     calls: Vec<(Moment, Moment)>,
     slowest: Duration,
     alone: usize,
@@ -126,8 +128,8 @@ struct Seen {
 }
 
 /// Keeps requesting permits until the given time, like a server under load.
-async fn contend(limiter: Limiter, until: Moment) -> Seen {
-    let mut seen = Seen::default();
+async fn contend(limiter: Limiter, until: Moment) -> Observations {
+    let mut seen = Observations::default();
     while clock::now() < until {
         let from = clock::now();
         let tried = limiter.try_acquire(1).await;
@@ -150,14 +152,15 @@ async fn contend(limiter: Limiter, until: Moment) -> Seen {
 
 /// Detects machine stalls by repeatedly writing an unrelated key over the contenders' connection.
 /// Returns the slowest iteration, including its sleep, so that a paused process is noticed too.
-async fn slowest_turn(store: Arc<dyn Store>, ended: CancellationToken) -> Duration {
+async fn longest_stall(store: Arc<dyn Store>, ended: CancellationToken) -> Duration {
     let (mut slowest, mut before) = (Duration::ZERO, clock::now());
     while !ended.is_cancelled() {
         // sleep: the probe interval.
         tokio::time::sleep(Duration::from_millis(20)).await;
-        let (on, record) = (key("{k}/other"), Record::new(b"x", LASTING_TTL).expect("a record"));
+        let (on, record) =
+            (key("{k}/other"), Record::new(b"x", LASTING_TTL).expect("invalid record"));
         let writing = store.write(&on, Provided::Unchanged(None), &record);
-        if let Err(error) = soon("an answer", writing).await {
+        if let Err(error) = soon("a response", writing).await {
             assert!(error.is_transient(), "{error}");
             return Duration::MAX;
         }
@@ -168,11 +171,11 @@ async fn slowest_turn(store: Arc<dyn Store>, ended: CancellationToken) -> Durati
     slowest
 }
 
-pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn Bench) {
+pub(crate) async fn contention_is_not_mistaken_for_an_outage(bench: &dyn Bench) {
     // `LEASEHOLD_LIMITER_CLIENTS=1000` tests a thousand clients.
     let clients = std::env::var("LEASEHOLD_LIMITER_CLIENTS");
-    let mut clients: usize = clients.map_or(300, |text| text.parse().expect("a number of clients"));
-    let quota = Quota::new("100/s".parse().expect("a rate"), 20).expect("a quota");
+    let mut clients: usize = clients.map_or(300, |text| text.parse().expect("not a number"));
+    let quota = Quota::new("100/s".parse().expect("invalid rate"), 20).expect("invalid quota");
     // Each client has its own limiter, but they share connections to stay within server limits.
     let handles: Vec<_> = (0..4).map(|_| bench.handle()).collect();
     for handle in &handles {
@@ -182,11 +185,11 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
     let may_starve = bench.confirms_reads();
     for round in 0..30 {
         let (until, ended) = (clock::now() + Duration::from_secs(3), CancellationToken::new());
-        let looks = handles.iter().map(|it| {
+        let probes = handles.iter().map(|it| {
             let (handle, ended) = (Arc::clone(it), ended.clone());
-            spawn(slowest_turn(handle, ended))
+            spawn(longest_stall(handle, ended))
         });
-        let looks: Vec<_> = looks.collect();
+        let probes: Vec<_> = probes.collect();
         // The shared hash tag keeps all these keys on one server.
         let on = format!("{{k}}/{round}");
         let contending = (0..clients).map(|number| {
@@ -194,9 +197,9 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
             let away = if number % 2 == 0 && !may_starve { Away::Open } else { Away::Closed };
             spawn(contend(limiter(&client, &on, "100/s", 20, away), until))
         });
-        let mut all = Seen::default();
+        let mut all = Observations::default();
         for task in contending.collect::<Vec<_>>() {
-            let seen = soon("a client", task).await.expect("ends well");
+            let seen = soon("a client task", task).await.expect("the task failed");
             all.calls.extend(seen.calls);
             all.errors.extend(seen.errors);
             all.alone += seen.alone;
@@ -204,8 +207,8 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         }
         ended.cancel();
         let mut stalled = false;
-        for look in looks {
-            stalled |= soon("a look", look).await.expect("ends well") > ANSWER / 4;
+        for probe in probes {
+            stalled |= soon("a poll", probe).await.expect("the task failed") > ANSWER / 4;
         }
         all.errors.retain(|error| !(may_starve && error.is_transient()));
         let outages = (all.alone, all.errors.len());
@@ -218,20 +221,27 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
             clients = (clients / 2).max(4);
             continue;
         }
-        assert_eq!(outages, (0, 0), "the store was there: {:?}", all.errors.first());
-        assert!(!late, "answered after {:?}", all.slowest);
+        assert_eq!(
+            outages,
+            (0, 0),
+            "a healthy store was reported as down: {:?}",
+            all.errors.first()
+        );
+        assert!(!late, "the slowest response took {:?}", all.slowest);
         assert_within(bench, quota, all.calls, clients);
         return;
     }
-    panic!("four clients got hardly more than the burst, or this machine stalls too much");
+    panic!("four clients got little more than the burst, or this machine stalls too much");
 }
 
 pub(crate) async fn cheap_calls_do_not_starve_a_waiter_for_many_permits(bench: &dyn Bench) {
     let [large, cheap] = [(); 2]
         .map(|()| limiter(&client(bench.handle(), LASTING_TTL), "k", "10/s", 15, Away::Closed));
-    soon("the burst", cheap.acquire(15)).await.expect("answers");
+    soon("the burst", cheap.acquire(15)).await.expect("the request failed");
     tokio::select! {
-        turn = soon("its turn", large.acquire(15)) => assert!(turn.expect("answers").allowed),
+        turn = soon("the large request", large.acquire(15)) => {
+            assert!(turn.expect("the request failed").allowed);
+        }
         () = async { while cheap.acquire(1).await.is_ok() {} } => panic!("a cheap call failed"),
     }
 }

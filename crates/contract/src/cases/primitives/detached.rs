@@ -19,86 +19,91 @@ use crate::needs::{Need, lacks};
 use leasehold_torture::chaos::{Call, Fault};
 
 /// Round-trips the grant through its token, as if passing it to another process.
-fn elsewhere(grant: &Grant) -> Grant {
-    Grant::from_token(grant.key().clone(), &grant.token()).expect("a token")
+fn via_token(grant: &Grant) -> Grant {
+    Grant::from_token(grant.key().clone(), &grant.token()).expect("invalid token")
 }
 
 /// Makes the store handle forget a claim that ended elsewhere, as a gateway does.
 async fn forget(client: &Client, grant: &Grant) {
     let _ = client.release(grant).await;
-    retry_unavailable(|| client.end(grant)).await.expect("answers");
+    retry_unavailable(|| client.end(grant)).await.expect("the request failed");
 }
 
 async fn is_free(client: &Client) -> bool {
     let on = key("k");
-    let line = retry_unavailable(|| client.store().inspect(&on)).await.expect("answers");
+    let line = retry_unavailable(|| client.store().inspect(&on)).await.expect("the request failed");
     line.holders.is_empty() && line.waiters.is_empty()
 }
 
-pub(crate) async fn a_detached_claim_goes_on_in_another_process(bench: &dyn Bench) {
+pub(crate) async fn a_detached_claim_resumes_in_another_process(bench: &dyn Bench) {
     let [alice, bob, carol] = [(); 3].map(|()| client(bench.handle(), LASTING_TTL));
-    let lock = |client: &Client| client.mutex("k").expect("a mutex").note("why").expect("a note");
-    let claimed = alice.try_claim(&lock(&alice)).await.expect("answers");
+    let lock = |client: &Client| {
+        client.mutex("k").expect("invalid mutex").note("why").expect("invalid note")
+    };
+    let claimed = alice.try_claim(&lock(&alice)).await.expect("the request failed");
     let Claimed::Held(first, deadline) = claimed else { panic!("{claimed:?}") };
     let now = clock::now();
     assert!(deadline > now && deadline <= now + first.acts_for(), "{deadline:?} at {now:?}");
-    let refused = bob.try_claim(&lock(&bob)).await.expect("answers");
+    let refused = bob.try_claim(&lock(&bob)).await.expect("the request failed");
     assert!(matches!(refused, Claimed::Refused(_)), "{refused:?}");
 
-    let waits = bob.claim(&lock(&bob), None, ready(())).await.expect("answers");
+    let waits = bob.claim(&lock(&bob), None, ready(())).await.expect("the request failed");
     if !bob.store().guarantees().has(Property::Line) {
         assert!(matches!(waits, Claimed::Refused(_)), "{waits:?}");
         return lacks(Need::Line);
     }
-    let Claimed::Waiting(place, lapses, ahead) = waits else { panic!("{waits:?}") };
+    let Claimed::Waiting(place, expires, ahead) = waits else { panic!("{waits:?}") };
     assert_eq!(ahead.rank, Some(0));
     let now = clock::now();
-    assert!(lapses > now && lapses <= now + place.acts_for(), "{lapses:?} at {now:?}");
-    let renewed = carol.renew(&elsewhere(&place)).await;
-    assert_eq!(renewed.expect_err("it does not hold").kind(), ErrorKind::Invalid);
-    let other = carol.mutex("other").expect("a mutex");
-    let refused = carol.claim(&other, Some(elsewhere(&place)), ready(())).await;
-    assert_eq!(refused.expect_err("another key").kind(), ErrorKind::Invalid);
-    let still = carol.claim(&lock(&carol), Some(elsewhere(&place)), ready(())).await;
+    assert!(expires > now && expires <= now + place.acts_for(), "{expires:?} at {now:?}");
+    let renewed = carol.renew(&via_token(&place)).await;
+    assert_eq!(renewed.expect_err("the claim is not a holder").kind(), ErrorKind::Invalid);
+    let other = carol.mutex("other").expect("invalid mutex");
+    let refused = carol.claim(&other, Some(via_token(&place)), ready(())).await;
+    assert_eq!(refused.expect_err("the key differs").kind(), ErrorKind::Invalid);
+    let still = carol.claim(&lock(&carol), Some(via_token(&place)), ready(())).await;
     assert!(matches!(still, Ok(Claimed::Waiting(..))), "{still:?}");
-    assert!(alice.check(&first).await.expect("answers").is_some());
-    assert_eq!(bob.release(&elsewhere(&first)).await.expect("answers"), Released::Held);
-    assert!(alice.check(&first).await.expect("answers").is_none());
+    assert!(alice.check(&first).await.expect("the request failed").is_some());
+    assert_eq!(bob.release(&via_token(&first)).await.expect("the request failed"), Released::Held);
+    assert!(alice.check(&first).await.expect("the request failed").is_none());
     forget(&alice, &first).await;
 
-    let go_on = async || {
+    let resume = async || {
         let wanted = lock(&carol);
-        let held = carol.claim(&wanted, Some(elsewhere(&place)), pending());
-        match soon("the grant", held).await.expect("answers") {
+        let held = carol.claim(&wanted, Some(via_token(&place)), pending());
+        match soon("the grant", held).await.expect("the request failed") {
             Claimed::Held(grant, _) => grant,
             other => panic!("{other:?}"),
         }
     };
-    let grant = go_on().await;
+    let grant = resume().await;
     assert!(grant.fence() > first.fence());
     // Retry as if the first response was lost.
-    assert_eq!(go_on().await.fence(), grant.fence());
-    let line = bob.store().inspect(&key("k")).await.expect("answers");
+    assert_eq!(resume().await.fence(), grant.fence());
+    let line = bob.store().inspect(&key("k")).await.expect("the request failed");
     assert_eq!(line.holders[0].note.as_str(), "why");
-    assert_eq!(alice.release(&elsewhere(&grant)).await.expect("answers"), Released::Held);
-    let over = carol.claim(&lock(&carol), Some(elsewhere(&place)), ready(())).await;
-    assert_eq!(over.expect_err("it has ended").kind(), ErrorKind::Lost);
+    assert_eq!(
+        alice.release(&via_token(&grant)).await.expect("the request failed"),
+        Released::Held
+    );
+    let over = carol.claim(&lock(&carol), Some(via_token(&place)), ready(())).await;
+    assert_eq!(over.expect_err("the claim was released").kind(), ErrorKind::Lost);
     assert!(is_free(&alice).await);
 }
 
 /// A detached hold has no session task to retry for it when a response is lost or the store rejects
 /// a request during a leader election.
-pub(crate) async fn a_detached_hold_outlasts_failed_requests(bench: &dyn Bench) {
+pub(crate) async fn a_detached_hold_survives_failed_requests(bench: &dyn Bench) {
     let (chaos, alice) = chaos_client(bench, LASTING_TTL);
-    let mutex = alice.mutex("k").expect("a mutex");
+    let mutex = alice.mutex("k").expect("invalid mutex");
     for fault in [Fault::Fail, Fault::DropRequest, Fault::DropReply] {
-        let claimed = alice.try_claim(&mutex).await.expect("answers");
+        let claimed = alice.try_claim(&mutex).await.expect("the request failed");
         let Claimed::Held(grant, _) = claimed else { panic!("{claimed:?}") };
         for call in [Call::Renew, Call::Inspect, Call::Leave] {
             chaos.once(call, fault);
         }
-        assert!(soon("renewal", alice.renew(&grant)).await.expect("asks again").is_some());
-        assert!(soon("check", alice.check(&grant)).await.expect("asks again").is_some());
+        assert!(soon("renewal", alice.renew(&grant)).await.expect("the retry failed").is_some());
+        assert!(soon("check", alice.check(&grant)).await.expect("the retry failed").is_some());
         let released = soon("release", alice.release(&grant)).await;
         // If the response was lost, the retry finds no hold, but must not report a loss.
         let expected = match fault {
@@ -111,9 +116,9 @@ pub(crate) async fn a_detached_hold_outlasts_failed_requests(bench: &dyn Bench) 
 }
 
 /// A burst of new waiters can overload a store for a while.
-pub(crate) async fn a_detached_wait_outlasts_trouble(bench: &dyn Bench) {
+pub(crate) async fn a_detached_wait_retries_store_errors(bench: &dyn Bench) {
     let (chaos, alice) = chaos_client(bench, LASTING_TTL);
-    let mutex = alice.mutex("k").expect("a mutex");
+    let mutex = alice.mutex("k").expect("invalid mutex");
     chaos.once(Call::Open, Fault::Fail);
     let claimed = soon("a grant", alice.claim(&mutex, None, pending())).await;
     let Ok(Claimed::Held(grant, _)) = claimed else { panic!("{claimed:?}") };
@@ -122,53 +127,58 @@ pub(crate) async fn a_detached_wait_outlasts_trouble(bench: &dyn Bench) {
         for call in [Call::Renew, Call::Enter] {
             chaos.once(call, Fault::Fail);
         }
-        let again = alice.claim(&mutex, Some(elsewhere(&grant)), pending());
+        let again = alice.claim(&mutex, Some(via_token(&grant)), pending());
         let again = soon("the same grant", again).await;
         let Ok(Claimed::Held(again, _)) = again else { panic!("{again:?}") };
         assert_eq!(again.fence(), grant.fence());
         chaos.heal();
     }
-    assert_eq!(alice.release(&grant).await.expect("answers"), Released::Held);
+    assert_eq!(alice.release(&grant).await.expect("the request failed"), Released::Held);
 }
 
 /// The wait must not overrun by seconds because the claim is renewed first.
-pub(crate) async fn a_detached_wait_ends_in_time_through_trouble(bench: &dyn Bench) {
+pub(crate) async fn a_detached_wait_times_out_during_an_outage(bench: &dyn Bench) {
     let alice = client(bench.handle(), LASTING_TTL);
     let (chaos, bob) = chaos_client(bench, LASTING_TTL);
     if !alice.store().guarantees().has(Property::Line) {
         return lacks(Need::Line);
     }
-    let _holder = alice.mutex("k").expect("a mutex").lock().await.expect("free");
-    let wanted = bob.mutex("k").expect("a mutex");
+    let _holder = alice.mutex("k").expect("invalid mutex").lock().await.expect("failed to lock");
+    let wanted = bob.mutex("k").expect("invalid mutex");
     let (end, ended) = tokio::sync::oneshot::channel();
-    let patience = async { ended.await.expect("the end of the patience") };
-    let trouble = async {
+    let wait_limit = async { ended.await.expect("the sender was dropped") };
+    let outage = async {
         soon("the wait", chaos.arrived(Call::Changed, 1)).await;
         chaos.all(Fault::Freeze);
-        end.send(()).expect("it waits");
+        end.send(()).expect("the receiver was dropped");
     };
-    let waiting = join(bob.claim(&wanted, None, patience), trouble);
-    let (waits, ()) = soon("the answer", waiting).await;
+    let waiting = join(bob.claim(&wanted, None, wait_limit), outage);
+    let (waits, ()) = soon("the response", waiting).await;
     let Ok(Claimed::Waiting(place, ..)) = waits else { panic!("{waits:?}") };
 
     // A caller that does not wait gets the error after one request.
     chaos.all(Fault::Fail);
-    let asked = chaos.log().len();
-    let refused = bob.claim(&wanted, Some(elsewhere(&place)), ready(())).await;
-    assert!(refused.expect_err("the store is away").is_transient());
-    assert_eq!(chaos.log().len(), asked + 1);
+    let sent = chaos.log().len();
+    let refused = bob.claim(&wanted, Some(via_token(&place)), ready(())).await;
+    assert!(refused.expect_err("the store is failing").is_transient());
+    assert_eq!(chaos.log().len(), sent + 1);
     chaos.heal();
-    let still = bob.claim(&wanted, Some(elsewhere(&place)), ready(())).await;
+    let still = bob.claim(&wanted, Some(via_token(&place)), ready(())).await;
     assert!(matches!(still, Ok(Claimed::Waiting(..))), "{still:?}");
-    assert_eq!(chaos.count(Call::Inspect), 0, "with many waiters, each would read all the others");
-    assert_eq!(bob.release(&place).await.expect("answers"), Released::Lost, "it never held");
+    assert_eq!(chaos.count(Call::Inspect), 0, "a waiter read the whole queue");
+    assert_eq!(
+        bob.release(&place).await.expect("the request failed"),
+        Released::Lost,
+        "the claim was never granted"
+    );
 }
 
 /// Neither the client's renewals nor its inspections of the key keep the claim alive.
-pub(crate) async fn a_detached_claim_ends_with_its_own_lease(bench: &dyn Bench) {
+pub(crate) async fn a_detached_claim_expires_with_its_own_lease(bench: &dyn Bench) {
     let alice = client(bench.handle(), renewable_ttl(&*bench.handle(), 6));
-    let renewed = alice.mutex("other").expect("a mutex").lock().await.expect("free");
-    let wanted = alice.mutex("k").expect("a mutex");
+    let renewed =
+        alice.mutex("other").expect("invalid mutex").lock().await.expect("failed to lock");
+    let wanted = alice.mutex("k").expect("invalid mutex");
     let grant = soon("a grant", async {
         loop {
             // An attempt fails if the response takes longer than the TTL.
@@ -179,41 +189,41 @@ pub(crate) async fn a_detached_claim_ends_with_its_own_lease(bench: &dyn Bench) 
         }
     })
     .await;
-    until("the end of the lease", || is_free(&alice)).await;
+    until("the lease expires", || is_free(&alice)).await;
     forget(&alice, &grant).await;
-    let next = client(bench.handle(), LASTING_TTL).mutex("k").expect("a mutex");
-    assert!(next.try_lock().await.expect("answers").is_some(), "it is free");
+    let next = client(bench.handle(), LASTING_TTL).mutex("k").expect("invalid mutex");
+    assert!(next.try_lock().await.expect("the request failed").is_some(), "the key should be free");
     drop(renewed);
 }
 
 /// The worker that received the token has crashed, but the client that detached the hold is alive.
-pub(crate) async fn a_detached_hold_ends_though_its_client_goes_on(bench: &dyn Bench) {
+pub(crate) async fn a_detached_hold_expires_while_its_client_runs(bench: &dyn Bench) {
     let ttl = renewable_ttl(&*bench.handle(), 2);
     let alice = detached_client(bench.handle(), ttl);
-    let guard = alice.mutex("k").expect("a mutex").lock().await.expect("free");
-    let _nobody = guard.detach();
-    let next = client(bench.handle(), LASTING_TTL).mutex("k").expect("a mutex");
-    let _next = soon("the end of the lease", next.lock()).await.expect("locks");
+    let guard = alice.mutex("k").expect("invalid mutex").lock().await.expect("failed to lock");
+    let _abandoned = guard.detach();
+    let next = client(bench.handle(), LASTING_TTL).mutex("k").expect("invalid mutex");
+    let _next = soon("the lease expires", next.lock()).await.expect("failed to lock");
     // The client still works.
-    let other = alice.mutex("other").expect("a mutex");
-    let _other = soon("another lock", other.lock()).await.expect("locks");
+    let other = alice.mutex("other").expect("invalid mutex");
+    let _other = soon("another lock", other.lock()).await.expect("failed to lock");
 }
 
 /// Creates two conflicting locks on one key.
 type Contenders = fn(&Client, &str) -> [Lock; 2];
 
 fn mutexes(client: &Client, k: &str) -> [Lock; 2] {
-    [(); 2].map(|()| client.mutex(k).expect("a mutex"))
+    [(); 2].map(|()| client.mutex(k).expect("invalid mutex"))
 }
 
 fn writer_and_reader(client: &Client, k: &str) -> [Lock; 2] {
-    let rows = client.rwlock(k).expect("a readers-writer lock");
+    let rows = client.rwlock(k).expect("invalid rwlock");
     [rows.writer().clone(), rows.reader().clone()]
 }
 
 fn two_slots_and_one(client: &Client, k: &str) -> [Lock; 2] {
-    let slots = client.semaphore(k, 2).expect("a semaphore");
-    [2, 1].map(|units| slots.units(units).expect("fits"))
+    let slots = client.semaphore(k, 2).expect("invalid semaphore");
+    [2, 1].map(|units| slots.units(units).expect("out of range"))
 }
 
 /// A script acquires a lock after a long wait, and other processes renew and check it.
@@ -236,20 +246,20 @@ pub(crate) async fn a_detached_hold_lasts_as_long_as_it_is_renewed(bench: &dyn B
 async fn lasts(bench: &dyn Bench, k: String, ttl: Duration, locks: Contenders) -> bool {
     let [alice, bob] = [detached_client(bench.handle(), ttl), client(bench.handle(), LASTING_TTL)];
     let [first, _] = locks(&bob, &k);
-    let held = first.lock().await.expect("free");
+    let held = first.lock().await.expect("failed to lock");
     let [_, wanted] = locks(&alice, &k);
     let waiting = spawn(async move { wanted.lock().await });
     // sleep: the wait outlasts the claim's TTL.
     tokio::time::sleep(ttl * 5 / 4).await;
-    held.release().await.expect("releases");
-    let guard = soon("the grant", waiting).await.expect("no panic").expect("locks");
-    let (deadline, grant) = (guard.deadline(), elsewhere(&guard.detach()));
+    held.release().await.expect("failed to release");
+    let guard = soon("the grant", waiting).await.expect("panicked").expect("failed to lock");
+    let (deadline, grant) = (guard.deadline(), via_token(&guard.detach()));
     let closing = clock::now();
     let closed = alice.close().await;
     if has_timed_out(closed.as_ref().err(), closing, ttl) {
         return false;
     }
-    closed.expect("closes");
+    closed.expect("failed to close");
     renewed_in_time(&bob, &grant, deadline).await
 }
 
@@ -265,16 +275,20 @@ async fn renewed_in_time(client: &Client, grant: &Grant, mut deadline: Moment) -
     let precision = store.guarantees().min_ttl / 2;
     let mut latest = begun + grant.acts_for();
     while clock::now().since(begun) < grant.ttl() * 2 {
-        let asked = clock::now();
+        let checked_at = clock::now();
         let checked = client.check(grant).await;
         let now = clock::now();
-        if deadline.since(now) <= now.since(asked) + precision
-            || has_timed_out(checked.as_ref().err(), asked, grant.ttl())
+        if deadline.since(now) <= now.since(checked_at) + precision
+            || has_timed_out(checked.as_ref().err(), checked_at, grant.ttl())
         {
             return false;
         }
-        let standing = checked.expect("answers").expect("its holder may still act");
-        assert_time_left(&**store, standing.left, Duration::ZERO..=latest.since(asked) + precision);
+        let standing = checked.expect("the request failed").expect("the hold should be valid");
+        assert_time_left(
+            &**store,
+            standing.left,
+            Duration::ZERO..=latest.since(checked_at) + precision,
+        );
         // sleep: ages the lease.
         tokio::time::sleep(grant.ttl() / 5).await;
         let sent = clock::now();
@@ -283,7 +297,7 @@ async fn renewed_in_time(client: &Client, grant: &Grant, mut deadline: Moment) -
         if clock::now() >= deadline || has_timed_out(renewed.as_ref().err(), sent, grant.ttl()) {
             return false;
         }
-        deadline = renewed.expect("answers").expect("it was renewed in time");
+        deadline = renewed.expect("the request failed").expect("the renewal was in time");
     }
     let sent = clock::now();
     let released = client.release(grant).await;
@@ -293,43 +307,47 @@ async fn renewed_in_time(client: &Client, grant: &Grant, mut deadline: Moment) -
     in_time
 }
 
-pub(crate) async fn rule_2_a_slow_renewal_by_token_moves_no_deadline(bench: &dyn Bench) {
+pub(crate) async fn rule_2_a_slow_renewal_by_token_does_not_add_time(bench: &dyn Bench) {
     let (chaos, alice) = chaos_client(bench, LASTING_TTL);
-    let claimed = alice.try_claim(&alice.mutex("k").expect("a mutex")).await.expect("answers");
+    let claimed = alice
+        .try_claim(&alice.mutex("k").expect("invalid mutex"))
+        .await
+        .expect("the request failed");
     let Claimed::Held(grant, _) = claimed else { panic!("{claimed:?}") };
     chaos.once(Call::Renew, Fault::HoldReply);
-    let (bob, hold) = (alice.clone(), elsewhere(&grant));
+    let (bob, hold) = (alice.clone(), via_token(&grant));
     let renewing = spawn(async move { bob.renew(&hold).await });
     soon("the renewal", chaos.arrived(Call::Renew, 1)).await;
     let sent = chaos.log().iter().find(|sent| sent.call == Call::Renew).expect("arrived").at;
     // sleep: delays the response.
     tokio::time::sleep(Duration::from_millis(50)).await;
     chaos.let_go();
-    let renewed = soon("the answer", renewing).await.expect("no panic").expect("answers");
-    let deadline = renewed.expect("it is held");
+    let renewed =
+        soon("the response", renewing).await.expect("panicked").expect("the request failed");
+    let deadline = renewed.expect("the lock should be held");
     assert!(deadline <= sent + grant.acts_for(), "{:?} too late", deadline.since(sent));
 }
 
 /// One process waits with a token while another releases it. The release's first response is lost.
-pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Bench) {
+pub(crate) async fn a_released_queue_position_is_not_revived(bench: &dyn Bench) {
     let ((to_alice, alice), (to_bob, bob)) =
         (chaos_client(bench, LASTING_TTL), chaos_client(bench, LASTING_TTL));
     if !alice.store().guarantees().has(Property::Line) {
         return lacks(Need::Line);
     }
-    let holder = alice.mutex("k").expect("a mutex").lock().await.expect("free");
-    let wanted = bob.mutex("k").expect("a mutex");
-    let waits = bob.claim(&wanted, None, ready(())).await.expect("answers");
+    let holder = alice.mutex("k").expect("invalid mutex").lock().await.expect("failed to lock");
+    let wanted = bob.mutex("k").expect("invalid mutex");
+    let waits = bob.claim(&wanted, None, ready(())).await.expect("the request failed");
     let Claimed::Waiting(place, ..) = waits else { panic!("{waits:?}") };
-    let again = elsewhere(&place);
+    let again = via_token(&place);
     let waiting = spawn(async move { bob.claim(&wanted, Some(again), pending()).await });
     soon("the wait", to_bob.arrived(Call::Enter, 2)).await;
     // sleep: lets the store respond, which has no visible effect.
     tokio::time::sleep(Duration::from_millis(100)).await;
     to_alice.once(Call::Leave, Fault::DropReply);
-    assert_eq!(alice.release(&place).await.expect("answers"), Released::Lost);
-    holder.release().await.expect("releases");
-    let ended = soon("the end of the wait", waiting).await.expect("no panic");
+    assert_eq!(alice.release(&place).await.expect("the request failed"), Released::Lost);
+    holder.release().await.expect("failed to release");
+    let ended = soon("the end of the wait", waiting).await.expect("panicked");
     assert_eq!(ended.expect_err("it was released").kind(), ErrorKind::Lost);
     assert!(is_free(&alice).await);
 }
@@ -337,22 +355,22 @@ pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Ben
 /// Retries while the store is unavailable. A short TTL can cause timeouts on a busy server, and
 /// some stores close a handle's connection when another handle uses its session.
 pub(super) async fn retry_unavailable<T, F: Future<Output = Result<T>>>(
-    mut ask: impl FnMut() -> F,
+    mut request: impl FnMut() -> F,
 ) -> Result<T> {
-    let asking = async {
+    let retrying = async {
         loop {
-            match ask().await {
+            match request().await {
                 Err(error) if error.kind() == ErrorKind::Unavailable => poll_pause().await,
-                answer => return answer,
+                response => return response,
             }
         }
     };
-    soon("an answer", asking).await
+    soon("a response", retrying).await
 }
 
 /// Two processes resume a claim that a third has released. If the claim rejoined the queue, nobody
 /// would release it, and it would block the key until its lease expired.
-pub(crate) async fn a_claim_that_ended_elsewhere_does_not_join_again(bench: &dyn Bench) {
+pub(crate) async fn a_claim_released_elsewhere_does_not_rejoin(bench: &dyn Bench) {
     let alice = Actor::detached(bench).await;
     let [bob, carol] = [(); 2].map(|()| bench.handle());
     let (alone, hold, waiter) = (claim("alone"), claim("k"), claim("k"));
@@ -369,13 +387,13 @@ pub(crate) async fn a_claim_that_ended_elsewhere_does_not_join_again(bench: &dyn
     for (known, fence) in claims.into_iter().rev() {
         for store in [&alice.store, &bob] {
             let place = retry_unavailable(|| store.enter(session, known, Enter::Stay)).await;
-            match place.expect("it has a place") {
+            match place.expect("the claim should exist") {
                 Place::Held(same) => assert_eq!(Some(same), fence),
                 Place::Waiting(waiting) => assert_eq!((fence, waiting.ahead.rank), (None, Some(0))),
-                refused @ Place::Refused(_) => panic!("it keeps its place: {refused:?}"),
+                refused @ Place::Refused(_) => panic!("the claim lost its position: {refused:?}"),
             }
         }
-        retry_unavailable(|| carol.leave(session, known)).await.expect("releases");
+        retry_unavailable(|| carol.leave(session, known)).await.expect("failed to release");
         for store in [&alice.store, &bob] {
             let ended = retry_unavailable(|| store.enter(session, known, Enter::Stay)).await;
             let ended = ended.expect_err("it was released");
@@ -385,27 +403,30 @@ pub(crate) async fn a_claim_that_ended_elsewhere_does_not_join_again(bench: &dyn
     }
     let next = client(bench.handle(), LASTING_TTL);
     assert!(is_free(&next).await);
-    let wanted = next.mutex("k").expect("a mutex");
-    assert!(wanted.try_lock().await.expect("answers").is_some(), "another client gets it at once");
+    let wanted = next.mutex("k").expect("invalid mutex");
+    assert!(
+        wanted.try_lock().await.expect("the request failed").is_some(),
+        "the key should be free"
+    );
 }
 
-pub(crate) async fn a_detached_claim_that_nobody_knows_is_given_up(bench: &dyn Bench) {
+pub(crate) async fn a_cancelled_detached_claim_is_released(bench: &dyn Bench) {
     let alice = client(bench.handle(), LASTING_TTL);
     let (chaos, bob) = chaos_client(bench, LASTING_TTL);
-    let mutex = alice.mutex("k").expect("a mutex");
-    let holder = mutex.lock().await.expect("free");
-    let wanted = bob.mutex("k").expect("a mutex");
+    let mutex = alice.mutex("k").expect("invalid mutex");
+    let holder = mutex.lock().await.expect("failed to lock");
+    let wanted = bob.mutex("k").expect("invalid mutex");
     let waits = spawn(async move { bob.claim(&wanted, None, pending()).await });
     soon("the request", chaos.arrived(Call::Enter, 1)).await;
     if alice.store().guarantees().has(Property::Line) {
         until("the waiter", || async {
-            !alice.store().inspect(&key("k")).await.expect("answers").waiters.is_empty()
+            !alice.store().inspect(&key("k")).await.expect("the request failed").waiters.is_empty()
         })
         .await;
     }
     waits.abort();
     let _ = waits.await;
-    holder.release().await.expect("releases");
+    holder.release().await.expect("failed to release");
     until("a free key", || is_free(&alice)).await;
     // The handle tracks a claim until `leave` is called, even if its session has ended.
     soon("a release of the claim", chaos.arrived(Call::Leave, 1)).await;

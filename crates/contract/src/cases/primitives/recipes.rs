@@ -24,29 +24,30 @@ fn lasting_client(bench: &dyn Bench) -> Client {
 }
 
 fn id(client: &Client) -> IdempotencyKey {
-    client.idempotency_key("id").expect("a key")
+    client.idempotency_key("id").expect("invalid key")
 }
 
 async fn first(id: &IdempotencyKey) -> Processing {
-    match soon("the work", id.begin(None)).await.expect("answers") {
+    match soon("the work", id.begin(None)).await.expect("the request failed") {
         Delivery::First(work) => work,
-        Delivery::Done(result) => panic!("it is not done, and yet: {result:?}"),
+        Delivery::Done(result) => panic!("the work should not be done yet: {result:?}"),
     }
 }
 
 async fn stored(id: &IdempotencyKey) -> Option<String> {
-    match soon("the result", id.attempt()).await.expect("answers") {
+    match soon("the result", id.attempt()).await.expect("the request failed") {
         Delivery::Done(result) => result,
-        Delivery::First(_) => panic!("it is done, and yet it may be begun"),
+        Delivery::First(_) => panic!("the work should be done"),
     }
 }
 
 async fn until_waiters(client: &Client, on: &str, count: usize) {
-    let waiters = async || client.store().inspect(&key(on)).await.expect("answers").waiters.len();
+    let waiters =
+        async || client.store().inspect(&key(on)).await.expect("the request failed").waiters.len();
     until("the waiters", async || waiters().await == count).await;
 }
 
-pub(crate) async fn of_many_deliveries_one_does_the_work(bench: &dyn Bench) {
+pub(crate) async fn only_one_of_many_deliveries_does_the_work(bench: &dyn Bench) {
     let runs = Arc::new(AtomicU32::new(0));
     let replays = Arc::new(AtomicU32::new(0));
     let deliver = |number: u32| {
@@ -66,63 +67,80 @@ pub(crate) async fn of_many_deliveries_one_does_the_work(bench: &dyn Bench) {
     };
     let mut results = BTreeSet::new();
     for delivery in (0..8).map(deliver).collect::<Vec<_>>() {
-        results.insert(soon("a delivery", delivery).await.expect("ends").expect("has a result"));
+        results.insert(
+            soon("a delivery", delivery)
+                .await
+                .expect("failed to finish")
+                .expect("the delivery failed"),
+        );
     }
     assert_eq!((runs.load(Ordering::SeqCst), results.len()), (1, 1), "{results:?}");
     assert_eq!(replays.load(Ordering::SeqCst), 7);
     let client = lasting_client(bench);
     let other = id(&client).payload(b"another body").attempt().await;
-    assert_eq!(other.expect_err("differs").kind(), ErrorKind::PayloadMismatch);
-    assert!(client.jobs("").await.expect("answers").is_empty(), "an id is no job");
-    assert_eq!(client.forget("id").await.expect("answers"), Forgotten::Done);
-    first(&id(&client)).await.release().await.expect("answers");
+    assert_eq!(other.expect_err("the payload differs").kind(), ErrorKind::PayloadMismatch);
+    assert!(
+        client.jobs("").await.expect("the request failed").is_empty(),
+        "an idempotency key was listed as a job"
+    );
+    assert_eq!(client.forget("id").await.expect("the request failed"), Forgotten::Done);
+    first(&id(&client)).await.release().await.expect("the request failed");
 }
 
 pub(crate) async fn an_id_is_in_progress_until_it_fails_or_is_lost(bench: &dyn Bench) {
     let [alice, bob] = [lasting_client(bench), lasting_client(bench)];
     let work = first(&id(&alice).payload(b"a")).await;
     for (payload, kind) in [(b"a", ErrorKind::InProgress), (b"b", ErrorKind::PayloadMismatch)] {
-        let refused = id(&bob).payload(payload).attempt().await.expect_err("alice works");
+        let refused =
+            id(&bob).payload(payload).attempt().await.expect_err("the work is in progress");
         assert_eq!(refused.kind(), kind, "{refused}");
     }
     let failed = work.guard().fence();
-    work.release().await.expect("answers");
+    work.release().await.expect("the request failed");
     let lost = first(&id(&bob)).await;
     assert!(lost.guard().fence() > failed);
     revoke_holder(&**alice.store(), "id").await;
     let successor = first(&id(&alice)).await;
-    assert_eq!(lost.finish(Some("stale")).await.expect_err("is lost").kind(), ErrorKind::Lost);
+    assert_eq!(
+        lost.finish(Some("stale")).await.expect_err("the lock should be lost").kind(),
+        ErrorKind::Lost
+    );
     let large = "x".repeat(IdempotencyKey::MAX_RESULT + 1);
     let (inner, outer) = (id(&alice), [successor.guard()]);
-    let nested = soon("the refusal", leasehold::inside(outer, Box::pin(inner.begin(None)))).await;
-    let nested = nested.expect_err("would wait for itself");
+    let nested = soon("the rejection", leasehold::inside(outer, Box::pin(inner.begin(None)))).await;
+    let nested = nested.expect_err("it would wait for itself");
     assert_eq!((nested.kind(), nested.is_no_result()), (ErrorKind::Nested, false));
-    let error = successor.finish(Some(&large)).await.expect_err("is large");
+    let error = successor.finish(Some(&large)).await.expect_err("the result is too large");
     assert_eq!((error.kind(), error.is_no_result()), (ErrorKind::Invalid, true));
-    assert_eq!(stored(&id(&bob)).await, None, "the work is done all the same");
+    assert_eq!(stored(&id(&bob)).await, None, "the work should be recorded as done");
 }
 
-pub(crate) async fn a_detached_finish_may_be_repeated_anywhere(bench: &dyn Bench) {
+pub(crate) async fn any_client_can_repeat_a_detached_finish(bench: &dyn Bench) {
     let [alice, bob] = [lasting_client(bench), lasting_client(bench)];
-    let lock = id(&alice).payload(b"a").keep(DAY).expect("a time").detached_lock();
-    let Claimed::Held(grant, _) = alice.try_claim(&lock).await.expect("answers") else {
-        panic!("the id is new")
+    let lock = id(&alice).payload(b"a").keep(DAY).expect("invalid retention").detached_lock();
+    let Claimed::Held(grant, _) = alice.try_claim(&lock).await.expect("the request failed") else {
+        panic!("the id should be new")
     };
-    let fence = grant.fence().expect("a fence");
+    let fence = grant.fence().expect("no fencing token");
     for client in [&bob, &bob, &alice, &alice] {
         let other = id(client).payload(b"b");
-        assert_eq!(other.attempt().await.expect_err("differs").kind(), ErrorKind::PayloadMismatch);
-        assert!(other.finish_detached(&grant, fence, Some("ch_1")).await.expect("is recorded"));
+        assert_eq!(
+            other.attempt().await.expect_err("the payload differs").kind(),
+            ErrorKind::PayloadMismatch
+        );
+        assert!(
+            other.finish_detached(&grant, fence, Some("ch_1")).await.expect("failed to record")
+        );
         // A gateway takes these steps, and ignores their errors.
         let _ = client.release(&grant).await;
         let _ = client.end(&grant).await;
     }
     assert_eq!(stored(&id(&bob).payload(b"a")).await.as_deref(), Some("ch_1"));
-    assert!(bob.is_done(&key("id")).await.expect("answers"));
+    assert!(bob.is_done(&key("id")).await.expect("the request failed"));
 }
 
 /// Another caller completes the work between this caller's read and its claim.
-pub(crate) async fn an_id_that_is_finished_after_the_read_is_done(bench: &dyn Bench) {
+pub(crate) async fn an_id_finished_after_the_read_is_not_run_again(bench: &dyn Bench) {
     let [(delay, late), (chaos, other)] =
         [chaos_client(bench, LASTING_TTL), chaos_client(bench, LASTING_TTL)];
     let largest = "\"".repeat(IdempotencyKey::MAX_RESULT);
@@ -130,15 +148,15 @@ pub(crate) async fn an_id_that_is_finished_after_the_read_is_done(bench: &dyn Be
     delay.once(Call::Enter, Fault::HoldRequest);
     let delivery = spawn(async move {
         let result = stored(&id(&late)).await;
-        (result, late.store().inspect(&key("id")).await.expect("answers").holders)
+        (result, late.store().inspect(&key("id")).await.expect("the request failed").holders)
     });
     soon("the claim", delay.arrived(Call::Enter, 1)).await;
     chaos.once(Call::Write, Fault::DropReply);
-    work.finish(Some(&largest)).await.expect("is recorded");
+    work.finish(Some(&largest)).await.expect("failed to record");
     delay.let_go();
-    let (result, holders) = soon("the result", delivery).await.expect("ends");
+    let (result, holders) = soon("the result", delivery).await.expect("failed to finish");
     assert_eq!(result, Some(largest));
-    assert_eq!(holders, [], "a caller that got the result holds nothing");
+    assert_eq!(holders, [], "a replay kept the lock");
 }
 
 /// A single ID is sent alone. Many IDs are sent in batches that mix new and known ones.
@@ -150,11 +168,11 @@ pub(crate) async fn a_store_that_seals_needs_no_read_for_an_id(bench: &dyn Bench
     let (client, runs) = (&client, &AtomicU32::new(0));
     let deliver = |number: u32| async move {
         let name = format!("id/{number}");
-        let id = client.idempotency_key(name.as_str()).expect("a key");
-        match id.begin(None).await.expect("answers") {
+        let id = client.idempotency_key(name.as_str()).expect("invalid key");
+        match id.begin(None).await.expect("the request failed") {
             Delivery::First(work) => {
                 runs.fetch_add(1, Ordering::SeqCst);
-                work.finish(Some(&name)).await.expect("is recorded");
+                work.finish(Some(&name)).await.expect("failed to record");
             }
             Delivery::Done(result) => assert_eq!(result, Some(name)),
         }
@@ -167,28 +185,35 @@ pub(crate) async fn a_store_that_seals_needs_no_read_for_an_id(bench: &dyn Bench
         assert_eq!(runs.load(Ordering::SeqCst), ids);
     }
     assert_eq!(chaos.count(Call::Read), reads);
-    assert_eq!(client.store().keys("id/").await.expect("answers"), []);
+    assert_eq!(client.store().keys("id/").await.expect("the request failed"), []);
     // The store only checks the record for non-waiting attempts.
-    let known = client.idempotency_key("id/0").expect("a key");
+    let known = client.idempotency_key("id/0").expect("invalid key");
     let waiting = async { known.lock().lock().await.map(Attempt::Held) };
     let delivery = Box::pin(known.attempt_by(waiting, |_| async {})).await;
     assert!(matches!(delivery, Ok(Delivery::Done(_))));
 }
 
-pub(crate) async fn records_are_listed_with_their_time(bench: &dyn Bench) {
+pub(crate) async fn records_are_listed_with_their_retention_time(bench: &dyn Bench) {
     let store = bench.handle();
-    let record = Record::new(b"x", DAY).expect("a record");
+    let record = Record::new(b"x", DAY).expect("invalid record");
     for name in ["a/1", "a/%2F \u{e9}*", "b"] {
         assert!(
-            store.write(&key(name), Provided::Unchanged(None), &record).await.expect("answers")
+            store
+                .write(&key(name), Provided::Unchanged(None), &record)
+                .await
+                .expect("the request failed")
         );
     }
-    let _held =
-        lasting_client(bench).mutex("a/held").expect("a key").lock().await.expect("is free");
-    let mut listed = match soon("the list", store.records("a/")).await {
+    let _held = lasting_client(bench)
+        .mutex("a/held")
+        .expect("invalid key")
+        .lock()
+        .await
+        .expect("the lock should be free");
+    let mut listed = match soon("the listing", store.records("a/")).await {
         // Listing is only needed to migrate to another store.
         Err(error) if error.kind() == ErrorKind::Unsupported => return lacks(Need::Lists),
-        listed => listed.expect("answers"),
+        listed => listed.expect("the request failed"),
     };
     listed.sort();
     let names: Vec<_> = listed.iter().map(|(key, _)| key.as_str()).collect();
@@ -198,13 +223,16 @@ pub(crate) async fn records_are_listed_with_their_time(bench: &dyn Bench) {
 
 pub(crate) async fn a_pool_serves_its_waiters_in_order(bench: &dyn Bench) {
     let pool = |client: &Client| {
-        Pool::new(["a", "b"].map(|name| client.mutex(name).expect("a key"))).expect("a pool")
+        Pool::new(["a", "b"].map(|name| client.mutex(name).expect("invalid key")))
+            .expect("invalid pool")
     };
     let owner = lasting_client(bench);
-    let outside = owner.mutex("a").expect("a key").lock().await.expect("is free");
-    let mut held = pool(&owner).try_lock().await.expect("answers").expect("one is free");
+    let outside =
+        owner.mutex("a").expect("invalid key").lock().await.expect("the lock should be free");
+    let mut held =
+        pool(&owner).try_lock().await.expect("the request failed").expect("one key should be free");
     assert_eq!(held.key().as_str(), "b");
-    assert!(pool(&lasting_client(bench)).try_lock().await.expect("answers").is_none());
+    assert!(pool(&lasting_client(bench)).try_lock().await.expect("the request failed").is_none());
     let has_line = owner.store().guarantees().has(Property::Line);
     let mut waiters = Vec::new();
     for count in 1..=if has_line { 3 } else { 1 } {
@@ -216,18 +244,21 @@ pub(crate) async fn a_pool_serves_its_waiters_in_order(bench: &dyn Bench) {
     }
     for waiter in waiters {
         let before = held.fence();
-        held.release().await.expect("answers");
-        held = soon("the next waiter", waiter).await.expect("ends").expect("is granted");
+        held.release().await.expect("the request failed");
+        held = soon("the next waiter", waiter)
+            .await
+            .expect("failed to finish")
+            .expect("the claim should be granted");
         assert!(held.key().as_str() == "b" && held.fence() > before, "{held:?}");
     }
-    let left = owner.store().inspect(outside.key()).await.expect("answers").waiters;
-    assert_eq!(left, [], "the waiters have left the other queue");
+    let left = owner.store().inspect(outside.key()).await.expect("the request failed").waiters;
+    assert_eq!(left, [], "waiters stayed in the other queue");
 }
 
 async fn gains(worker: &mut Partitions, count: usize) -> Vec<Partition> {
     let mut gained = Vec::new();
     while gained.len() < count {
-        gained.push(soon("a partition", worker.next()).await.expect("is gained"));
+        gained.push(soon("a partition", worker.next()).await.expect("the worker stopped"));
     }
     gained
 }
@@ -235,14 +266,14 @@ async fn gains(worker: &mut Partitions, count: usize) -> Vec<Partition> {
 pub(crate) async fn a_partition_moves_when_its_owner_has_finished(bench: &dyn Bench) {
     let clients = [lasting_client(bench), lasting_client(bench)];
     let join = |client: &Client| client.partition_group("g", 0..5)?.join();
-    let mut older = join(&clients[0]).expect("joins");
+    let mut older = join(&clients[0]).expect("failed to join");
     let owned = gains(&mut older, 5).await;
-    let mut newer = join(&clients[1]).expect("joins");
+    let mut newer = join(&clients[1]).expect("failed to join");
     let is_revoked = |partition: &Partition| partition.revoked().is_cancelled();
-    until("the hand-over", async || owned.iter().filter(|it| is_revoked(it)).count() == 2).await;
+    until("the handoff", async || owned.iter().filter(|it| is_revoked(it)).count() == 2).await;
     let (going, staying): (Vec<_>, Vec<_>) = owned.into_iter().partition(is_revoked);
     for partition in going {
-        partition.guard.check().expect("it is held until its work has ended");
+        partition.guard.check().expect("the partition was released before its work ended");
         let (name, fence) = (partition.name().to_owned(), partition.guard.fence());
         drop(partition);
         let gained = gains(&mut newer, 1).await.remove(0);
@@ -255,11 +286,11 @@ pub(crate) async fn a_partition_moves_when_its_owner_has_finished(bench: &dyn Be
 }
 
 fn newest(client: &Client, sequence: Option<u64>) -> Lock {
-    client.mutex("k").and_then(|lock| lock.newest_wins(sequence)).expect("a lock")
+    client.mutex("k").and_then(|lock| lock.newest_wins(sequence)).expect("invalid lock")
 }
 
 fn assert_superseded(outcome: Result<Guard, Error>, by: &str) {
-    let error = outcome.expect_err("a newer request has come");
+    let error = outcome.expect_err("a newer request arrived");
     assert!(error.kind() == ErrorKind::Superseded && error.to_string().contains(by), "{error}");
 }
 
@@ -274,89 +305,106 @@ pub(crate) async fn only_the_newest_waiter_is_granted(bench: &dyn Bench) {
         clients.push(client);
         spawn(async move { lock.lock().await })
     };
-    let held = newest(&owner, None).lock().await.expect("is free");
+    let held = newest(&owner, None).lock().await.expect("the lock should be free");
     let older = wait(11);
     until_waiters(&owner, "k", 1).await;
     let cancelled = wait(13);
-    assert_superseded(soon("the older waiter", older).await.expect("ends"), "13");
+    assert_superseded(soon("the older waiter", older).await.expect("failed to finish"), "13");
     until_waiters(&owner, "k", 1).await;
-    assert_superseded(soon("a late waiter", wait(12)).await.expect("ends"), "13");
+    assert_superseded(soon("a late waiter", wait(12)).await.expect("failed to finish"), "13");
     cancelled.abort();
     until_waiters(&owner, "k", 0).await;
-    held.check().expect("a holder is never ended");
-    held.release().await.expect("answers");
-    let granted = soon("the last waiter", wait(12)).await.expect("ends");
-    granted.expect("13 has never run").release().await.expect("answers");
+    held.check().expect("the holder was superseded");
+    held.release().await.expect("the request failed");
+    let granted = soon("the last waiter", wait(12)).await.expect("failed to finish");
+    granted.expect("13 never held the lock").release().await.expect("the request failed");
     assert_superseded(newest(&owner, Some(11)).lock().await, "12");
     let tried = newest(&owner, Some(11)).try_lock().await;
-    assert_superseded(tried.map(|guard| guard.expect("the key is free")), "12");
-    let holders = owner.store().inspect(&key("k")).await.expect("answers").holders;
-    assert_eq!(holders, [], "a caller that is superseded holds nothing");
+    assert_superseded(tried.map(|guard| guard.expect("the key should be free")), "12");
+    let holders = owner.store().inspect(&key("k")).await.expect("the request failed").holders;
+    assert_eq!(holders, [], "a superseded caller kept the lock");
     let again = soon("the same number", newest(&owner, Some(12)).lock()).await;
-    again.expect("may run again").release().await.expect("answers");
+    again.expect("the same number may lock again").release().await.expect("the request failed");
 }
 
 pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &dyn Bench) {
     let owner = lasting_client(bench);
-    let lock = owner.mutex("k").expect("a key");
-    let held = lock.lock().await.expect("is free");
+    let lock = owner.mutex("k").expect("invalid key");
+    let held = lock.lock().await.expect("the lock should be free");
     let guarantees = owner.store().guarantees();
     let freeze =
         async |reason, length| lasting_client(bench).freeze("k", "ops", reason, length).await;
     if !guarantees.freezes {
-        assert_eq!(freeze("no", DAY).await.expect_err("cannot").kind(), ErrorKind::Unsupported);
+        assert_eq!(
+            freeze("no", DAY).await.expect_err("freezes are unsupported").kind(),
+            ErrorKind::Unsupported
+        );
         return lacks(Need::Freezes);
     }
     let long = "x".repeat(1001);
-    let refused = owner.freeze("k", "ops", &long, DAY).await.expect_err("is too long");
+    let refused = owner.freeze("k", "ops", &long, DAY).await.expect_err("the reason is too long");
     assert!(refused.to_string().contains("a reason of at most 1000 bytes"), "{refused}");
-    let waiting = lasting_client(bench).mutex("k").expect("a key");
+    let waiting = lasting_client(bench).mutex("k").expect("invalid key");
     let waiter = spawn(async move { waiting.lock().await });
     until_waiters(&owner, "k", 1).await;
-    assert_eq!(freeze("first", DAY * 30).await.expect("freezes").holders.len(), 1);
+    assert_eq!(freeze("first", DAY * 30).await.expect("failed to freeze").holders.len(), 1);
     until_waiters(&owner, "k", 2).await;
-    held.check().expect("the holder goes on");
-    held.release().await.expect("answers");
-    freeze("end of the year", DAY * 300).await.expect("replaces the first");
+    held.check().expect("the freeze affected the holder");
+    held.release().await.expect("the request failed");
+    freeze("end of the year", DAY * 300).await.expect("failed to replace the freeze");
     until("the reason", async || {
-        let Attempt::Refused(_) = lock.attempt().await.expect("answers") else {
-            panic!("is frozen")
+        let Attempt::Refused(_) = lock.attempt().await.expect("the request failed") else {
+            panic!("the key should be frozen")
         };
-        let holders = owner.store().inspect(lock.key()).await.expect("answers").holders;
+        let holders = owner.store().inspect(lock.key()).await.expect("the request failed").holders;
         holders.iter().any(|holder| holder.note.as_str().ends_with("end of the year"))
     })
     .await;
     assert!(!waiter.is_finished());
-    assert_eq!(owner.election("k").expect("a key").leader().await.expect("answers"), None);
-    assert!(owner.unfreeze("k").await.expect("answers"));
-    let held = soon("the waiter", waiter).await.expect("ends").expect("is granted");
-    assert!(!owner.unfreeze("k").await.expect("answers"), "no freeze is left");
-    held.check().expect("an unfreeze ends no hold");
-    freeze("brief", guarantees.min_ttl.max(Duration::from_secs(3))).await.expect("freezes");
-    held.release().await.expect("answers");
-    drop(soon("the end of the freeze", lock.lock()).await.expect("is granted"));
+    assert_eq!(
+        owner.election("k").expect("invalid key").leader().await.expect("the request failed"),
+        None
+    );
+    assert!(owner.unfreeze("k").await.expect("the request failed"));
+    let held = soon("the waiter", waiter)
+        .await
+        .expect("failed to finish")
+        .expect("the claim should be granted");
+    assert!(!owner.unfreeze("k").await.expect("the request failed"), "a freeze remained");
+    held.check().expect("the unfreeze affected the holder");
+    freeze("brief", guarantees.min_ttl.max(Duration::from_secs(3)))
+        .await
+        .expect("failed to freeze");
+    held.release().await.expect("the request failed");
+    drop(soon("the freeze to expire", lock.lock()).await.expect("the claim should be granted"));
 }
 
-pub(crate) async fn a_freeze_ends_no_waiter_that_was_just_granted(bench: &dyn Bench) {
+pub(crate) async fn a_freeze_spares_a_waiter_that_was_just_granted(bench: &dyn Bench) {
     let (chaos, operator) = chaos_client(bench, LASTING_TTL);
     if !operator.store().guarantees().freezes {
         return lacks(Need::Freezes);
     }
     let (owner, other) = (lasting_client(bench), lasting_client(bench));
-    let held = owner.mutex("k").expect("a key").lock().await.expect("is free");
-    let waiting = other.mutex("k").expect("a key");
+    let held =
+        owner.mutex("k").expect("invalid key").lock().await.expect("the lock should be free");
+    let waiting = other.mutex("k").expect("invalid key");
     let waiter = spawn(async move { waiting.lock().await });
     until_waiters(&owner, "k", 1).await;
     chaos.once(Call::Revoke, Fault::HoldRequest);
     let freezing = spawn(async move { operator.freeze("k", "ops", "an audit", DAY).await });
-    soon("the end of the waiter", chaos.arrived(Call::Revoke, 1)).await;
-    held.release().await.expect("answers");
-    let granted = soon("the waiter", waiter).await.expect("ends").expect("is granted");
+    soon("the waiter's revocation", chaos.arrived(Call::Revoke, 1)).await;
+    held.release().await.expect("the request failed");
+    let granted = soon("the waiter", waiter)
+        .await
+        .expect("failed to finish")
+        .expect("the claim should be granted");
     chaos.let_go();
-    let frozen = soon("the freeze", freezing).await.expect("ends").expect("freezes");
-    assert_eq!(frozen.holders.len(), 1, "the new holder goes on");
-    assert!(owner.unfreeze("k").await.expect("answers"));
-    let second = owner.mutex("k").expect("a key").try_lock().await.expect("answers");
+    let frozen =
+        soon("the freeze", freezing).await.expect("failed to finish").expect("failed to freeze");
+    assert_eq!(frozen.holders.len(), 1, "the new holder was revoked");
+    assert!(owner.unfreeze("k").await.expect("the request failed"));
+    let second =
+        owner.mutex("k").expect("invalid key").try_lock().await.expect("the request failed");
     assert!(second.is_none() && granted.check().is_ok(), "{second:?}");
 }
 
@@ -368,17 +416,17 @@ pub(crate) async fn a_freeze_that_is_replaced_at_once_succeeds(bench: &dyn Bench
     chaos.once(Call::Enter, Fault::HoldReply);
     let freezing = spawn(async move { slow.freeze("k", "ops", "older", DAY).await });
     soon("the older freeze", chaos.landed(1)).await;
-    quick.freeze("k", "ops", "newer", DAY).await.expect("freezes");
+    quick.freeze("k", "ops", "newer", DAY).await.expect("failed to freeze");
     chaos.let_go();
-    soon("the older freeze", freezing).await.expect("ends").expect("the key is frozen");
+    soon("the older freeze", freezing).await.expect("failed to finish").expect("failed to freeze");
     until("the newer freeze", async || {
-        let holders = quick.store().inspect(&key("k")).await.expect("answers").holders;
+        let holders = quick.store().inspect(&key("k")).await.expect("the request failed").holders;
         holders.iter().any(|holder| holder.note.as_str() == "frozen: newer")
     })
     .await;
 }
 
-pub(crate) async fn a_freeze_keeps_the_order_and_holds_up_a_semaphore(bench: &dyn Bench) {
+pub(crate) async fn a_freeze_keeps_the_order_and_blocks_a_semaphore(bench: &dyn Bench) {
     let owner = lasting_client(bench);
     let guarantees = owner.store().guarantees();
     if guarantees.answers_slowly {
@@ -387,7 +435,8 @@ pub(crate) async fn a_freeze_keeps_the_order_and_holds_up_a_semaphore(bench: &dy
     if !guarantees.freezes {
         return lacks(Need::Freezes);
     }
-    let _held = owner.mutex("k").expect("a key").lock().await.expect("is free");
+    let _held =
+        owner.mutex("k").expect("invalid key").lock().await.expect("the lock should be free");
     for count in 1..=3 {
         let lock = lasting_client(bench).mutex("k").and_then(|lock| lock.note(&count.to_string()));
         spawn(async move { lock?.lock().await.map(drop) });
@@ -396,21 +445,27 @@ pub(crate) async fn a_freeze_keeps_the_order_and_holds_up_a_semaphore(bench: &dy
     // A stall of several seconds may reorder the waiters, so only check the order after a fast
     // freeze.
     let began = clock::now();
-    owner.freeze("k", "ops", "4", DAY).await.expect("freezes");
+    owner.freeze("k", "ops", "4", DAY).await.expect("failed to freeze");
     let is_prompt = clock::now().since(began) < Duration::from_secs(2);
     until_waiters(&owner, "k", 4).await;
-    let waiters = owner.store().inspect(&key("k")).await.expect("answers").waiters;
+    let waiters = owner.store().inspect(&key("k")).await.expect("the request failed").waiters;
     let notes: Vec<_> = waiters.iter().map(|waiter| waiter.note.as_str()).collect();
     assert!(notes[0] == "frozen: 4" && (notes[1..].is_sorted() || !is_prompt), "{notes:?}");
-    owner.freeze("idle", "ops", "an audit", DAY).await.expect("freezes");
-    let slot = |name| owner.semaphore(name, 2).and_then(|it| it.units(1)).expect("a semaphore");
-    let pool = Pool::new([slot("idle"), slot("other")]).expect("a pool");
-    assert_eq!(pool.lock().await.expect("is granted").key().as_str(), "other");
+    owner.freeze("idle", "ops", "an audit", DAY).await.expect("failed to freeze");
+    let slot =
+        |name| owner.semaphore(name, 2).and_then(|it| it.units(1)).expect("invalid semaphore");
+    let pool = Pool::new([slot("idle"), slot("other")]).expect("invalid pool");
+    assert_eq!(pool.lock().await.expect("the claim should be granted").key().as_str(), "other");
     let (frozen, reports) = (slot("idle"), Arc::new(AtomicU32::new(0)));
-    let told = Arc::clone(&reports);
-    let frozen = frozen.on_wait(move |_| _ = told.fetch_add(1, Ordering::SeqCst));
+    let counter = Arc::clone(&reports);
+    let frozen = frozen.on_wait(move |_| _ = counter.fetch_add(1, Ordering::SeqCst));
     let waiter = spawn(async move { frozen.lock().await });
     until("the wait", async || reports.load(Ordering::SeqCst) > 0).await;
-    owner.unfreeze("idle").await.expect("answers");
-    drop(soon("the waiter", waiter).await.expect("ends").expect("is granted"));
+    owner.unfreeze("idle").await.expect("the request failed");
+    drop(
+        soon("the waiter", waiter)
+            .await
+            .expect("failed to finish")
+            .expect("the claim should be granted"),
+    );
 }

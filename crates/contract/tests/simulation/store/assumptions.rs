@@ -14,59 +14,59 @@ use super::kind::Kind;
 /// below `crates` for behavior that only some stores have.
 #[rustfmt::skip]
 const ASSUMPTIONS: &[(&str, &str, &str)] = &[
-    ("open", "a session expires after its TTL", "an_unrenewed_hold_lapses_but_not_before_its_ttl"),
-    ("renew", "it extends the listed claims", "a_renewed_hold_goes_on"),
-    ("renew", "a shared lease covers unlisted claims", "a_lease_is_extended_as_its_scope_says"),
-    ("renew", "an unlisted claim with its own lease expires", "rule_6_a_late_enter_leaves_no_lasting_ghost"),
-    ("renew", "it reports released claims as lost", "a_renewal_of_what_was_left_says_lost"),
-    ("renew", "a late copy revives nothing", "rule_1_nothing_revives_a_lapsed_hold"),
-    ("holds", "`renew_hold` fails for an ended hold", "renew_hold_tells_a_hold_from_an_ended_claim"),
+    ("open", "a session expires after its TTL", "an_unrenewed_hold_expires_but_not_before_its_ttl"),
+    ("renew", "it extends the listed claims", "a_renewed_hold_does_not_expire"),
+    ("renew", "a shared lease covers unlisted claims", "a_lease_is_extended_according_to_its_scope"),
+    ("renew", "an unlisted claim with its own lease expires", "rule_6_a_late_enter_leaves_no_permanent_claim"),
+    ("renew", "it reports released claims as lost", "renewing_a_released_claim_reports_it_lost"),
+    ("renew", "a late copy revives nothing", "rule_1_nothing_revives_an_expired_hold"),
+    ("holds", "`renew_hold` fails for an ended hold", "renew_hold_detects_a_released_claim"),
     ("shorten", "a lease with a hold loses no time", "only_a_lease_without_a_hold_is_shortened"),
-    ("close", "it releases all claims", "closing_a_session_ends_all_its_claims_at_once"),
-    ("close", "the session accepts no new claim", "an_ended_session_claims_nothing_more"),
-    ("close", "not even from a request in flight", "a_late_request_blocks_no_key_and_frees_none"),
+    ("close", "it releases all claims", "closing_a_session_releases_all_its_claims"),
+    ("close", "the session accepts no new claim", "a_closed_session_cannot_lock"),
+    ("close", "not even from a request in flight", "a_late_request_neither_blocks_nor_frees_a_key"),
     ("enter", "the queue is FIFO", "twenty_waiters_are_served_in_order"),
-    ("enter", "grants follow the one rule", "random_operations_agree_with_the_rule"),
-    ("enter", "it is idempotent", "asking_again_keeps_the_place_and_the_fence"),
-    ("enter", "it extends a claim's own lease", "a_lease_is_extended_as_its_scope_says"),
-    ("enter", "fencing tokens increase", "rule_5_fences_grow_through_every_way_a_hold_ends"),
-    ("enter", "a rejected try leaves nothing", "a_refused_try_leaves_nothing"),
-    ("enter", "`Stay` never joins", "a_claim_that_ended_elsewhere_does_not_join_again"),
-    ("enter", "limits must agree", "claims_that_disagree_on_the_limit_are_refused"),
-    ("enter", "a record rejects the try of an id", "a_seal_needs_the_hold_and_may_be_repeated"),
-    ("enter", "it may run long after its `leave`", "a_very_late_request_blocks_no_key"),
-    ("enter", "expired waiters are skipped", "a_crowd_of_dead_waiters_costs_one_ttl"),
-    ("enter_all", "all claims hold, or none", "claims_entered_in_one_step_all_hold_or_none_is_left"),
-    ("enter_all", "earlier grants survive", "a_refusal_ends_no_claim_that_was_granted_before"),
+    ("enter", "grants follow the one rule", "random_operations_match_the_reference_model"),
+    ("enter", "it is idempotent", "a_retry_keeps_its_position_and_fencing_token"),
+    ("enter", "it extends a claim's own lease", "a_lease_is_extended_according_to_its_scope"),
+    ("enter", "fencing tokens increase", "rule_5_fences_increase_however_a_hold_ends"),
+    ("enter", "a rejected try leaves nothing", "a_rejected_try_lock_leaves_no_state"),
+    ("enter", "`Stay` never joins", "a_claim_released_elsewhere_does_not_rejoin"),
+    ("enter", "limits must agree", "claims_with_a_different_limit_are_rejected"),
+    ("enter", "a record rejects the try of an id", "a_seal_requires_the_hold_and_is_idempotent"),
+    ("enter", "it may run long after its `leave`", "a_very_late_request_does_not_block_the_key"),
+    ("enter", "expired waiters are skipped", "many_dead_waiters_cost_one_ttl"),
+    ("enter_all", "all claims hold, or none", "enter_all_grants_every_claim_or_none"),
+    ("enter_all", "earlier grants survive", "a_rejected_enter_all_keeps_earlier_grants"),
     ("leave", "a late copy releases nobody else", "rule_1_a_second_leave_does_not_free_the_next_holder"),
-    ("leave", "other waiters keep their order", "leaving_the_line_keeps_the_order_of_the_others"),
-    ("revoke", "it removes only the named claim", "revoking_takes_the_right_claim_on_the_right_key"),
-    ("fence", "`revoke_waiter` spares a holder", "revoke_waiter_leaves_each_holder"),
-    ("amend", "the hold keeps its token", "a_hold_takes_another_note_and_keeps_its_fence"),
-    ("amend", "freed units are granted", "a_writer_that_reads_on_lets_readers_in_without_a_gap"),
+    ("leave", "other waiters keep their order", "leaving_the_queue_keeps_the_other_waiters_in_order"),
+    ("revoke", "it removes only the named claim", "revoking_must_match_the_claim_and_the_key"),
+    ("fence", "`revoke_waiter` spares a holder", "revoke_waiter_never_revokes_a_holder"),
+    ("amend", "the hold keeps its token", "amending_the_note_keeps_the_fencing_token"),
+    ("amend", "freed units are granted", "amending_a_writer_to_a_reader_admits_readers"),
     ("reserve", "tokens lie between grants", "reserved_fences_lie_between_the_grants_around_them"),
-    ("inspect", "it shows the current queue", "the_line_is_seen_as_it_is"),
+    ("inspect", "it shows the current queue", "inspect_reports_holders_and_waiters"),
     ("read", "it returns the last write", "a_record_is_read_as_it_was_written"),
-    ("read", "a record expires", "a_record_is_kept_for_its_time"),
+    ("read", "a record expires", "a_record_expires_after_its_retention_time"),
     ("write_if", "compare-and-set is atomic", "increments_of_a_record_are_not_lost"),
-    ("write_if", "a lost hold cannot write", "a_record_is_written_under_a_hold_only_while_it_is_held"),
-    ("write_if", "the driver sends it once", "a_write_whose_answer_is_lost_is_not_called_refused"),
-    ("seal", "it is atomic and idempotent", "a_seal_needs_the_hold_and_may_be_repeated"),
-    ("take", "it does what `Order::fill` does", "a_store_takes_in_one_step_what_the_core_would"),
-    ("news_of_claim", "a grant wakes its waiter", "a_hand_over_wakes_the_waiter"),
-    ("news_of_claim", "no wake-up is missed", "a_change_before_the_wait_began_is_not_slept_through"),
-    ("news_of_session", "a revoked holder is told", "a_revoked_hold_is_free_and_its_owner_learns_it"),
+    ("write_if", "a lost hold cannot write", "a_write_under_a_hold_fails_once_the_hold_is_gone"),
+    ("write_if", "the driver sends it once", "a_lost_write_response_is_not_reported_as_a_conflict"),
+    ("seal", "it is atomic and idempotent", "a_seal_requires_the_hold_and_is_idempotent"),
+    ("take", "it does what `Order::fill` does", "an_atomic_take_matches_the_core_algorithm"),
+    ("news_of_claim", "a grant wakes its waiter", "a_release_wakes_the_waiter"),
+    ("news_of_claim", "no wake-up is missed", "a_notification_before_the_wait_is_not_lost"),
+    ("news_of_session", "a revoked holder is told", "revoking_frees_the_key_and_notifies_the_holder"),
     ("keys", "it lists held keys by prefix", "keys_are_listed_by_literal_prefix"),
-    ("records", "it lists records with their expiry", "records_are_listed_with_their_time"),
+    ("records", "it lists records with their expiry", "records_are_listed_with_their_retention_time"),
     ("counter", "`raise_fences` raises later tokens",
         "cli/tests/moving.rs::a_fleet_moves_through_postgres_etcd_and_mysql_and_back"),
-    ("roll_back", "tokens keep increasing", "rule_5_fences_grow_through_a_restart_of_the_server"),
+    ("roll_back", "tokens keep increasing", "rule_5_fences_increase_across_server_restarts"),
     ("roll_back", "durable holds survive", "stores/postgres/tests/quarantine.rs::holds_that_nobody_puts_back_survive_a_crash"),
     ("roll_back", "PostgreSQL starts a quarantine",
         "stores/postgres/tests/quarantine.rs::nothing_new_is_granted_until_the_forgotten_leases_have_ended"),
     ("roll_back", "Redis starts a quarantine",
         "stores/redis/tests/quarantine.rs::nothing_new_is_granted_until_forgotten_leases_have_ended"),
-    ("accept", "holders restore their holds", "a_hold_outlives_a_crash_of_the_server_where_that_is_promised"),
+    ("accept", "holders restore their holds", "a_hold_survives_a_server_crash_if_guaranteed"),
     ("accept", "PostgreSQL keeps the later of two holds",
         "stores/postgres/tests/reclaim.rs::of_two_holds_that_come_back_the_later_one_stays"),
     ("accept", "Redis keeps the later of two holds",
@@ -96,10 +96,10 @@ fn every_request_of_the_model_has_an_assumption() {
     assert!(missing.is_empty(), "add a row to ASSUMPTIONS for {missing:?}");
 }
 
-/// Opening a store does no IO, so this needs no server.
+/// Opening a store performs no I/O, so this needs no server.
 #[test]
-fn the_model_has_the_abilities_of_the_real_stores() {
-    let abilities = |it: leasehold::store::Guarantees| {
+fn the_model_has_the_capabilities_of_the_real_stores() {
+    let capabilities = |it: leasehold::store::Guarantees| {
         let steps = [it.reserves, it.shortens, it.seals, it.takes_permits, it.enters_together];
         (it.lease, steps, it.connects_sessions, it.freezes, it.tells_time_left, it.put_back)
     };
@@ -110,10 +110,10 @@ fn the_model_has_the_abilities_of_the_real_stores() {
             Kind::Postgres => "postgres://user@127.0.0.1:1/db",
             Kind::Etcd => "etcd://127.0.0.1:1",
             Kind::ZooKeeper => "zookeeper://127.0.0.1:1",
-            // It stands for four stores, whose abilities `leasehold-register` defines.
+            // This kind represents four stores, whose capabilities `leasehold-register` defines.
             Kind::Register => continue,
         };
         let real = leasehold::stores::connect(url).unwrap_or_else(|error| panic!("{error}"));
-        assert_eq!(abilities(kind.guarantees()), abilities(real.guarantees()), "{kind:?}");
+        assert_eq!(capabilities(kind.guarantees()), capabilities(real.guarantees()), "{kind:?}");
     }
 }

@@ -1,15 +1,15 @@
-//! The abilities of the stores that the model imitates.
+//! The capabilities of the stores that the model imitates.
 
 use leasehold::store::{Guarantees, LeaseScope};
 use leasehold::{Properties, Property, Timing};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// A rollback loses holds, and the server grants their keys at once.
+    /// A rollback loses holds, and the server grants their keys immediately.
     Redis,
-    /// After a rollback it grants nothing for a TTL, and the holders put their holds back.
+    /// After a rollback, the server grants nothing for one TTL while holders restore their holds.
     RedisWithQuarantine,
-    /// The same, but detached holds are durable, and no older claim returns.
+    /// Like `RedisWithQuarantine`, but detached holds are durable and old claims never reappear.
     Postgres,
     Etcd,
     ZooKeeper,
@@ -31,7 +31,8 @@ impl Kind {
         matches!(self, Self::Redis | Self::RedisWithQuarantine)
     }
 
-    /// Whether a crash or a failover loses claims. The same stores can be shards.
+    /// Returns whether a crash or failover loses claims. These are also the stores that can be
+    /// shards.
     pub(crate) const fn rolls_back(self) -> bool {
         self.is_redis() || matches!(self, Self::Postgres)
     }

@@ -1,4 +1,4 @@
-//! All that a server has really done. No fault changes it, and only the rules read it.
+//! A record of what a server actually did. Faults never change it, and only the rules read it.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use leasehold_core::{ClaimId, Fence, Key};
 
 use crate::simulation::journal::Stamp;
 
-/// How a claim has left its line.
+/// How a claim left its queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum End {
     Released,
@@ -24,13 +24,14 @@ pub(crate) struct Granted {
 
 #[derive(Default)]
 pub(crate) struct Ledger {
-    /// The grants by their fences. A grant is also there by the first fence of each reservation.
+    /// Grants by fencing token. Each grant is also listed under the first token of each
+    /// reservation.
     pub(crate) grants: BTreeMap<Fence, Granted>,
     pub(crate) ends: BTreeMap<ClaimId, End>,
-    /// The holds that promise nothing any more: an operator broke them, or a server without a
-    /// quarantine forgot them or their renewal.
+    /// Holds whose guarantees no longer apply: an operator broke them, or a server without a
+    /// quarantine lost them or their renewal.
     pub(crate) void: Vec<ClaimId>,
-    /// When the line of each key last became empty.
+    /// When each key's queue last became empty.
     pub(crate) freed: BTreeMap<Key, Stamp>,
     pub(crate) lost_records: Vec<(Key, Stamp)>,
     pub(crate) lost_freezes: Vec<(Key, Stamp)>,
@@ -38,7 +39,7 @@ pub(crate) struct Ledger {
 
 impl Ledger {
     pub(crate) fn grant_of(&self, fence: Fence) -> &Granted {
-        self.grants.range(..=fence).next_back().expect("the server has given this fence").1
+        self.grants.range(..=fence).next_back().expect("the server never issued this token").1
     }
 
     pub(crate) fn is_void(&self, fence: Fence) -> bool {

@@ -1,4 +1,4 @@
-//! The trait `Store` for one process and one server: each method is a message on the network.
+//! Implements `Store` for one process and one server. Each method sends a network message.
 
 use std::fmt;
 use std::future::pending;
@@ -19,8 +19,8 @@ use super::network::{Network, Outage, SharedNetwork};
 use super::server::{Peer, Server};
 use crate::simulation::journal::Journal;
 
-/// The contract makes a copy of these requests harmless. A store whose other requests may arrive
-/// twice has to protect itself.
+/// The contract makes duplicates of these requests harmless. A store whose other requests may be
+/// duplicated must protect itself.
 const MAY_REPEAT: &[&str] =
     &["open", "renew", "renew_hold", "close", "leave", "reserve", "take", "revoke"];
 
@@ -28,15 +28,15 @@ pub(crate) struct Link {
     pub(crate) peer: Peer,
     pub(crate) server: usize,
     pub(crate) guarantees: Guarantees,
-    /// How long the driver waits for an answer.
+    /// How long the driver waits for a response.
     pub(crate) timeout: Duration,
     pub(crate) network: SharedNetwork,
     pub(crate) journal: Arc<Journal>,
 }
 
 impl Link {
-    /// The server carries out a request that arrives, even if its caller has gone. `about` is for
-    /// the trace.
+    /// The server executes every request that arrives, even if its caller is gone. `about`
+    /// describes the request in the trace.
     async fn request<T: fmt::Debug + Send + 'static>(
         &self,
         method: &'static str,
@@ -77,11 +77,11 @@ impl Link {
         // sleep: the shortest round trip.
         tokio::time::sleep(Duration::from_millis(1)).await;
         if is_refused {
-            return Err(failure("the connection is refused"));
+            return Err(failure("connection refused"));
         }
         let arrived = async { if let Ok(it) = answer.await { it } else { pending().await } };
         let answer = tokio::time::timeout(self.timeout, arrived).await;
-        answer.map_err(|_| failure("no answer").outcome_unknown())
+        answer.map_err(|_| failure("no response").outcome_unknown())
     }
 
     async fn of_claim<T: fmt::Debug + Send + 'static>(

@@ -1,4 +1,4 @@
-//! The servers, and the messages on their way to them and back.
+//! The servers, and the messages in flight to and from them.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -9,10 +9,10 @@ use crate::simulation::dice::Dice;
 use crate::simulation::journal::Journal;
 use crate::simulation::plan::Plan;
 
-/// A fault of the messages of one process.
+/// A fault that affects one process's messages.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Weather {
-    /// Each message takes up to `slowest`, and this part of them is lost.
+    /// Each message takes up to `slowest`, and the fraction `lost` is dropped.
     Bad { slowest: Duration, lost: f64 },
     /// One request in four takes up to this time.
     Late(Duration),
@@ -29,12 +29,12 @@ pub(crate) enum Outage {
 type Arrival = Box<dyn FnOnce(&mut Network) + Send>;
 
 pub(crate) struct Network {
-    /// The shards, and last the empty server to which the fleet moves at the end.
+    /// The shards, followed by the empty server that the fleet moves to at the end.
     pub(crate) servers: Vec<Server>,
-    /// The last fault of each server and of each process, with the time of its end.
+    /// The latest fault of each server and process, with its end time.
     pub(crate) outages: BTreeMap<usize, (Outage, Duration)>,
     pub(crate) weather: BTreeMap<usize, (Weather, Duration)>,
-    /// The messages by their time of arrival, and then in a random order.
+    /// Messages ordered by arrival time, with ties broken randomly.
     messages: BTreeMap<(Duration, u64), Arrival>,
     now: Duration,
     plan: Plan,
@@ -82,7 +82,7 @@ impl Network {
         self.weather.get(&peer.process).filter(|(_, until)| self.now < *until).map(|(it, _)| *it)
     }
 
-    /// Whether a proxy sends the next request twice.
+    /// Decides whether a proxy duplicates the next request.
     pub(super) fn repeats(&self, peer: Peer) -> bool {
         self.weather(peer).is_some() && self.dice.one_in(10)
     }

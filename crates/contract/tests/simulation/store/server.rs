@@ -1,7 +1,7 @@
-//! One server: sessions, lines and records, which can return to an older state.
+//! One server: sessions, queues and records, which can revert to an older state.
 //!
-//! `core::Table` cannot serve here, because it has no lease for each claim and no quarantine.
-//! `assumptions.rs` lists the tests that show each behavior on real servers.
+//! `core::Table` is unsuitable here, because it has neither per-claim leases nor a quarantine.
+//! `assumptions.rs` lists the tests that verify each behavior on real servers.
 
 mod rollback;
 
@@ -25,23 +25,23 @@ use super::kind::Kind;
 use super::ledger::{End, Granted, Ledger};
 use crate::simulation::journal::Journal;
 
-/// The time since 1970 at which the simulated clocks of the library begin.
+/// The Unix time at which the library's simulated clocks start.
 const BEGINS: Duration = Duration::from_hours(24 * 365 * 50);
 
 /// The sender of a request.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Peer {
     pub(crate) process: usize,
-    /// Differs after each restart.
+    /// Changes with each restart.
     pub(crate) pid: u64,
 }
 
-/// A waiter whose death would cost a long TTL.
+/// A waiter whose crash would block the queue for a long TTL.
 pub(crate) struct LongWaiter {
     pub(crate) process: usize,
     pub(crate) key: Key,
     pub(crate) is_detached: bool,
-    /// For how long this has been so.
+    /// How long this has been the case.
     pub(crate) time: Duration,
 }
 
@@ -73,11 +73,11 @@ impl Entry {
     }
 }
 
-/// The part of a server that a snapshot has.
+/// The part of a server's state that a snapshot contains.
 #[derive(Clone, Default)]
 pub(crate) struct Data {
     lines: BTreeMap<Key, Vec<Entry>>,
-    /// Each record with the time at which it ends.
+    /// Each record with its expiry time.
     records: BTreeMap<Key, (Written, Duration)>,
 }
 
@@ -85,16 +85,17 @@ pub(crate) struct Server {
     kind: Kind,
     guarantees: Guarantees,
     journal: Arc<Journal>,
-    /// The time of its clock since the beginning of the run.
+    /// The server's clock, measured from the start of the run.
     pub(super) now: Duration,
-    /// The sender of the present request.
+    /// The sender of the current request.
     peer: Peer,
     pub(crate) data: Data,
     sessions: BTreeMap<String, Session>,
-    /// The last fence, version or session. Real servers go on from their clocks after a rollback.
+    /// The last fencing token, version or session id. After a rollback, real servers resume from
+    /// their clocks.
     pub(super) counter: u64,
     quarantine_ends: Duration,
-    /// The holds that a rollback has removed, and that their processes can put back.
+    /// Holds that a rollback removed, and that their processes can restore.
     forgotten: Vec<Entry>,
     /// The claims that their clients have released. A late request can still bring one back.
     released: BTreeSet<ClaimId>,
@@ -120,12 +121,12 @@ impl Server {
         }
     }
 
-    /// Begins a request. The driver of a real store first puts its holds back.
+    /// Starts handling a request. Like a real driver, it first restores the sender's holds.
     pub(super) fn accept(&mut self, peer: Peer) {
         self.peer = peer;
         for hold in self.forgotten.extract_if(.., |hold| hold.peer == peer) {
             let line = self.data.lines.entry(hold.claim.key.clone()).or_default();
-            // Of two holds that exclude each other, the later one stays.
+            // Of two conflicting holds, the later one wins.
             line.retain(|it| it.fence.is_none() || !self.ledger.ends.contains_key(&it.claim.id));
             line.insert(0, hold);
         }
@@ -195,7 +196,7 @@ impl Server {
             self.join(id, claim, enter).map_err(|refusal| Error::no_entry(claim, refusal))?;
         }
         let (leases_claims, peer) = (self.leases_claims(), self.peer);
-        let entry = self.entry(key, claim.id).expect("it has joined");
+        let entry = self.entry(key, claim.id).expect("the claim should be queued");
         entry.peer = peer;
         if leases_claims {
             entry.extend(now);
@@ -255,7 +256,7 @@ impl Server {
     pub(super) fn amend(&mut self, claim: &Claim) -> bool {
         let hold = self.entry(&claim.key, claim.id).filter(|entry| entry.fence.is_some());
         let Some(hold) = hold else { return false };
-        let units = NonZeroU32::new(claim.units()).expect("a claim has units");
+        let units = NonZeroU32::new(claim.units()).expect("a claim has at least one unit");
         hold.claim = hold.claim.amended(claim.note.clone(), units);
         self.settle(&claim.key);
         true
@@ -328,7 +329,7 @@ impl Server {
     }
 }
 
-/// The lines.
+/// The queues.
 impl Server {
     fn leases_claims(&self) -> bool {
         self.guarantees.lease == LeaseScope::Claim
@@ -385,7 +386,7 @@ impl Server {
         Some(entry)
     }
 
-    /// Removes the lapsed claims, and grants those that fit.
+    /// Removes expired claims, and grants those that fit.
     fn settle(&mut self, key: &Key) {
         let grants = self.quarantine().is_none();
         let Some(line) = self.data.lines.get_mut(key) else { return };
@@ -399,7 +400,7 @@ impl Server {
             (entry.fence, entry.since) = (Some(fence), self.now);
             entry.changed.notify_one();
             let (claim, at) = (entry.claim.id, self.journal.stamp());
-            self.journal.trace(format_args!("p{process} is granted {key} with the fence {fence}"));
+            self.journal.trace(format_args!("p{process} is granted {key} with token {fence}"));
             self.ledger.grants.insert(fence, Granted { claim, key: key.clone(), process, at });
         }
         if line.is_empty() {
@@ -435,7 +436,7 @@ impl Server {
     }
 }
 
-/// The looks that change nothing, so that a rule does not help a waiter along.
+/// Read-only views, so that checking a rule never grants a waiter as a side effect.
 impl Server {
     pub(crate) fn keys(&self, prefix: &str) -> Vec<Key> {
         let keys = self.data.lines.keys().filter(|key| key.as_str().starts_with(prefix));
@@ -447,7 +448,8 @@ impl Server {
         all.filter_map(|(key, (_, end))| Some((key.clone(), end.checked_sub(self.now)?))).collect()
     }
 
-    /// Whether the hold with this fence keeps others out for more than `time` without a renewal.
+    /// Returns whether the hold with this token excludes others for more than `time` without a
+    /// renewal.
     pub(crate) fn protects(&self, fence: Fence, time: Duration) -> bool {
         let Granted { claim, key, .. } = self.ledger.grant_of(fence);
         let is_it = |it: &Entry| {

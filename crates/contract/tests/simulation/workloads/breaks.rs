@@ -1,4 +1,4 @@
-//! An operator who breaks holds. This ends the promises of the broken hold, and of no other.
+//! An operator who breaks holds. This voids the guarantees of the broken hold only.
 
 use async_trait::async_trait;
 use leasehold::{Key, Result};
@@ -18,7 +18,7 @@ impl Workload for Breaks {
         if !task.is_troubled() {
             return Ok(());
         }
-        let key = Key::new(task.dice.pick(&task.run.plan.keys)).expect("a key");
+        let key = Key::new(task.dice.pick(&task.run.plan.keys)).expect("invalid key");
         let holders = task.client.store().inspect(&key).await?.holders;
         if let Some(holder) = holders.iter().find(|holder| !holder.is_freeze()) {
             task.run.server(&key, |server| server.ledger.void.extend(holder.claim));

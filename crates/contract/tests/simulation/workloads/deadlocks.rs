@@ -1,4 +1,4 @@
-//! Nested locks: `docs/deadlock.md`. A cycle that nobody notices breaks [`Rule::Progress`].
+//! Nested locks: `docs/deadlock.md`. An undetected cycle violates [`Rule::Progress`].
 
 use async_trait::async_trait;
 use leasehold::{ErrorKind, Guard, Result};
@@ -9,7 +9,7 @@ use crate::simulation::judge::Rule;
 use crate::simulation::task::{Task, Workload};
 
 pub(super) struct Deadlocks {
-    /// Whether all tasks take their keys in one order, so that there is no cycle.
+    /// Whether all tasks lock their keys in the same order, so that there is no cycle.
     is_ordered: bool,
 }
 

@@ -1,5 +1,5 @@
-//! Holds without a guard, as the gateway and `leasehold acquire` take them: `docs/http.md`. Their
-//! holders act until the deadline of the last answer.
+//! Holds without a guard, as used by the gateway and `leasehold acquire`: `docs/http.md`. Holders
+//! act until the deadline in the last response.
 
 use std::cell::RefCell;
 
@@ -15,7 +15,7 @@ use crate::simulation::task::{Task, Workload};
 
 #[derive(Default)]
 pub(super) struct Detached {
-    /// The holds with which any process may go on, and when they were asked for.
+    /// Holds that any process may take over, and when they were requested.
     tokens: RefCell<Vec<(Grant, Share, Stamp)>>,
 }
 
@@ -32,7 +32,7 @@ impl Detached {
     }
 }
 
-/// Goes on with the hold of another process.
+/// Takes over another process's hold.
 async fn take_over(task: &Task, grant: &Grant, share: Share, asked: Stamp) -> Result<()> {
     let before = clock::now();
     let Some(standing) = task.client.check(grant).await? else {

@@ -23,7 +23,7 @@ async fn observe(task: &Task, election: &Election) -> Result<()> {
             let Observed::Leads(leader) = seen else { continue };
             check_leader(task, &leader);
             task.reach(&["OfficeObserver"]);
-            // A plain lock of the key is in no record, and readers have no order.
+            // A plain lock on the key has no record, and readers are unordered.
             if !leader.note.as_str().starts_with("address") {
                 continue;
             }

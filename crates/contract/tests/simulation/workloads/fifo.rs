@@ -1,5 +1,5 @@
-//! The order of the waiters for a mutex. The tasks of one client pass a hold on while others wait,
-//! so each turn has a client of its own, like the program.
+//! The order of a mutex's waiters. Tasks in one client hand a hold off while others wait, so each
+//! turn uses its own client, as the CLI does.
 
 use std::cell::RefCell;
 use std::sync::{Arc, OnceLock};
@@ -14,7 +14,7 @@ use crate::simulation::task::{Task, Workload};
 
 #[derive(Default)]
 pub(super) struct Fifo {
-    /// When each holder had asked, and its fence.
+    /// Each holder's request time and fencing token.
     served: RefCell<Vec<(Stamp, Fence)>>,
 }
 
@@ -22,7 +22,7 @@ pub(super) struct Fifo {
 impl Workload for Fifo {
     async fn turn(&self, task: &Task) -> Result<()> {
         let (client, plan) = (task.builder.clone().build()?, &task.run.plan);
-        // An operator sends waiters to the end of the line.
+        // An operator sends waiters to the back of the queue.
         let key = if plan.has_operator() { "line" } else { "a" };
         let (asked, stood) = (task.now(), Arc::new(OnceLock::new()));
         let (journal, told) = (Arc::clone(&task.run.journal), Arc::clone(&stood));
@@ -38,7 +38,7 @@ impl Workload for Fifo {
             let served = self.served.borrow();
             let later =
                 served.iter().find(|(asked, fence)| asked > stood && *fence < guard.fence());
-            let detail = format_args!("{later:?} has overtaken p{} of {stood:?}", task.process);
+            let detail = format_args!("{later:?} overtook p{}, queued at {stood:?}", task.process);
             task.judge.check(Rule::Fifo, later.is_none(), detail);
         }
         self.served.borrow_mut().push((asked, guard.fence()));

@@ -13,7 +13,7 @@ use crate::simulation::plan::{Feature, GROUP, JOB, OFFICE, PARTITION, SLOTS};
 use crate::simulation::run::Run;
 use crate::simulation::task::{Task, Workload, pass};
 
-/// A time in which a key is certainly frozen.
+/// A period during which a key is definitely frozen.
 #[derive(Debug)]
 struct Frozen {
     key: Key,
@@ -35,13 +35,13 @@ impl Freezes {
     }
 
     async fn freeze(&self, task: &Task, key: &Key) -> Result<()> {
-        // Redis refuses a freeze that is longer than its quarantine.
+        // Redis rejects a freeze that is longer than its quarantine.
         let (asked, length) = (task.now(), task.run.plan.ttl / task.dice.pick(&[1, 1, 2]));
         let until = asked.time + length.div_f64(task.run.plan.store_rate);
         // A second freeze replaces the first.
         self.may_end_at(key, until);
         match task.client.freeze(key.clone(), "an operator", "audit", length).await {
-            // The freeze was over before the waiters had their order again.
+            // The freeze expired before the waiters' order was restored.
             Err(error) if error.is_transient() && task.now().time >= until => return Ok(()),
             frozen => frozen?,
         };
@@ -70,7 +70,7 @@ impl Workload for Freezes {
         let own = [(Feature::Elections, OFFICE), (Feature::Jobs, JOB), (Feature::Slots, SLOTS)];
         keys.extend(own.iter().filter(|(feature, _)| run.plan.has(*feature)).map(|(_, key)| key));
         keys.extend(keys.contains(&PARTITION).then_some(GROUP));
-        let key = Key::new(dice.pick(&keys)).expect("a key");
+        let key = Key::new(dice.pick(&keys)).expect("invalid key");
         for _ in 0..dice.pick(&[1, 1, 2]) {
             self.freeze(task, &key).await?;
         }
@@ -93,8 +93,8 @@ impl Workload for Freezes {
             let mut early = holds.iter().filter(|it| it.key == frozen.key && it.from.time < until);
             let new = early.find(|hold| {
                 let grant = ledger.grant_of(hold.fence);
-                // An earlier grant is a present holder, also if its client learns of it later. The
-                // client may then pass it on for one time slice.
+                // An earlier grant counts as a current holder, even if its client learns of it
+                // later. The client may then hand it off for one time slice.
                 let is_same = |it: &&Hold| {
                     it.key == hold.key && ledger.grant_of(it.fence).claim == grant.claim
                 };

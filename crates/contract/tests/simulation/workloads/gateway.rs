@@ -1,4 +1,4 @@
-//! The steps with which a gateway's caller takes, uses and releases a detached hold: `docs/http.md`.
+//! How a gateway's caller acquires, uses and releases a detached hold: `docs/http.md`.
 
 use leasehold::{Claimed, ErrorKind, Grant, Lock, Moment, Result, clock};
 use leasehold_core::line::Share;
@@ -7,12 +7,12 @@ use crate::simulation::journal::Stamp;
 use crate::simulation::plan::Feature;
 use crate::simulation::task::{Task, pass};
 
-/// The grant as another process gets it.
+/// Returns the grant as another process would receive it.
 fn by_token(grant: &Grant) -> Result<Grant> {
     Grant::from_token(grant.key().clone(), &grant.token())
 }
 
-/// Claims like a caller of the gateway, which asks again with the token of its place.
+/// Claims a lock like a gateway's caller, which polls with the token of its queue position.
 pub(super) async fn claim(task: &Task, lock: &Lock) -> Result<Option<(Grant, Moment)>> {
     if task.only_tries() {
         let Claimed::Held(grant, until) = task.client.try_claim(lock).await? else {
@@ -44,7 +44,7 @@ pub(super) async fn wait(
                 }
                 pass(task.dice.up_to(until.since(clock::now()) / 2)).await;
             }
-            // A freeze ends the places ahead of it.
+            // A freeze revokes the waiters ahead of it.
             Err(it) if it.kind() == ErrorKind::Lost && plan.has(Feature::Freezes) => {
                 break Ok(None);
             }
@@ -57,7 +57,7 @@ pub(super) async fn wait(
     outcome
 }
 
-/// Works under a grant, and renews it. Returns whether the hold has lasted.
+/// Works under a grant and renews it. Returns whether the lock was held throughout.
 pub(super) async fn work(
     task: &Task,
     (grant, mut until): (&Grant, Moment),
@@ -67,10 +67,10 @@ pub(super) async fn work(
     if clock::now() >= until {
         return Ok(false);
     }
-    let hold = task.begin(grant.key(), share, grant.fence().expect("a fence"), asked);
+    let hold = task.begin(grant.key(), share, grant.fence().expect("no fencing token"), asked);
     let ends = clock::now() + task.length_of_work();
     loop {
-        // A holder may use all of its time, and is then too late to renew.
+        // A holder may use its entire lease, after which it is too late to renew.
         let is_last = task.dice.one_in(3);
         let step = until.since(clock::now()).mul_f64(if is_last { 0.99 } else { 0.5 });
         pass(step.min(ends.since(clock::now()))).await;

@@ -14,14 +14,14 @@ use crate::simulation::task::{Task, Workload};
 struct Message {
     id: String,
     payload: u8,
-    /// When it was delivered. The step is the result of its work.
+    /// When it was delivered. The step number serves as the result of its work.
     asked: Stamp,
 }
 
 #[derive(Default)]
 pub(super) struct Idempotency {
     delivered: RefCell<Vec<Message>>,
-    /// The deliveries whose work has ended well, and those of them that were recorded.
+    /// The deliveries whose work succeeded, and those among them that were recorded.
     worked: RefCell<Vec<Message>>,
     recorded: RefCell<Vec<Message>>,
     /// The ids that an operator has tried to forget.
@@ -29,7 +29,7 @@ pub(super) struct Idempotency {
 }
 
 impl Idempotency {
-    /// The delivery whose result the store must have.
+    /// Returns the delivery whose result the store must have.
     fn done(&self, task: &Task, id: &String) -> Option<Message> {
         let is_kept = |it: &&Message| it.id == *id && task.run.kept_record(id, it.asked);
         let done = self.recorded.borrow().iter().find(is_kept).cloned();

@@ -19,11 +19,11 @@ const PAUSE: &str = "leasehold:pause:job";
 #[derive(Default)]
 pub(super) struct Jobs {
     has_versions: bool,
-    /// The periods or versions whose work has ended well.
+    /// The periods or versions whose work succeeded.
     worked: RefCell<BTreeSet<String>>,
-    /// Those whose success was recorded, and when their runner had asked.
+    /// Those whose success was recorded, and when their runner made its call.
     succeeded: RefCell<BTreeMap<String, Stamp>>,
-    /// Whether the one pause of the run has begun.
+    /// Whether the run's single pause has started.
     has_paused: Cell<bool>,
     pause: Cell<Option<Pause>>,
 }
@@ -40,14 +40,14 @@ impl Jobs {
         Self { has_versions: dice.one_in(2), ..Self::default() }
     }
 
-    /// Returns whether the hold has lasted.
+    /// Returns whether the lock was held throughout.
     async fn work(&self, task: &Task, turn: &Turn, period: &str, asked: Stamp) -> bool {
         let run = &task.run;
         task.reach(&["Client::job", "Job", "Turn"]);
         if task.really_holds(turn.guard()) {
             let earlier = self.succeeded.borrow().get(period).copied();
             let earlier = earlier.filter(|at| run.kept_record(JOB, *at));
-            let detail = format_args!("{period} has succeeded for a call at {earlier:?}");
+            let detail = format_args!("{period} already succeeded for a call at {earlier:?}");
             task.judge.check(Rule::JobRunsOnce, earlier.is_none(), detail);
         }
         let pause = self.pause.get().filter(|it| {

@@ -1,4 +1,4 @@
-//! A rate that the fleet shares, and that it wants to exceed: `docs/limiter.md`.
+//! A shared rate limit that the fleet tries to exceed: `docs/limiter.md`.
 
 use std::cell::{OnceCell, RefCell};
 use std::time::Duration;
@@ -13,12 +13,12 @@ use crate::simulation::task::{Task, Workload};
 
 /// A lock may use the key of a limiter.
 const KEY: &str = "a";
-/// The permits in each TTL, and the burst.
+/// The number of permits per TTL, which is also the burst.
 const PERMITS: u32 = 40;
 
 #[derive(Default)]
 pub(super) struct Limiters {
-    /// When each permit was asked for and when it was got, in the order of the latter.
+    /// When each permit was requested and granted, ordered by grant time.
     permits: RefCell<Vec<(Duration, Duration)>>,
     /// Whether the limit is a token bucket instead of a sliding window.
     has_burst: OnceCell<bool>,
@@ -31,7 +31,7 @@ impl Workload for Limiters {
         let limiter = task.client.limiter(KEY, rate.as_str(), Away::Closed)?;
         let has_burst = *self.has_burst.get_or_init(|| task.dice.one_in(2));
         let limiter = if has_burst { limiter.burst(PERMITS)? } else { limiter };
-        // Many calls in a row make the client take batches.
+        // Many consecutive calls make the client fetch permits in batches.
         for _ in 0..if task.is_troubled() { task.dice.pick(&[1, 4, 30]) } else { 1 } {
             let asked = task.now().time;
             // Cheap calls overtake a large call, which then reserves its permits.
@@ -48,7 +48,7 @@ impl Workload for Limiters {
             task.reach(&["Client::limiter", "Limiter"]);
             self.permits.borrow_mut().extend((0..count).map(|_| (asked, task.now().time)));
             if !task.is_troubled() {
-                // The rule about progress allows time for one permit.
+                // The progress rule only allows enough time for one permit.
                 break;
             }
         }
@@ -63,7 +63,7 @@ impl Workload for Limiters {
         for (first, (from, _)) in permits.iter().enumerate().step_by(10) {
             let within = permits[first..].iter().filter(|(asked, _)| asked >= from);
             for (count, (_, until)) in (1..).zip(within) {
-                // Each loss of the record gives one more burst.
+                // Each loss of the record allows one more burst.
                 let lost = losses.iter().filter(|at| at.time + lag >= *from && at.time <= *until);
                 let time = until.saturating_sub(*from) + lag;
                 let earned = rate * time.as_secs_f64();

@@ -1,5 +1,5 @@
 //! Mutexes, read-write locks and semaphores, with linger: `docs/rwlock.md`, `docs/semaphore.md` and
-//! `docs/linger.md`. The judge has their rules.
+//! `docs/linger.md`. The judge checks their rules.
 
 use async_trait::async_trait;
 use leasehold::Result;
@@ -15,7 +15,7 @@ impl Workload for Locks {
         let Task { client, dice, .. } = task;
         let key = dice.pick(&task.run.plan.keys);
         let (lock, share) = task.lock_of(client, key)?;
-        // A lock lingers only for a caller that comes again.
+        // Linger only has an effect if the caller locks again.
         for _ in 0..if task.is_troubled() { dice.pick(&[1, 1, 2, 6]) } else { 1 } {
             let asked = task.now();
             let Some(guard) = task.acquire(&lock).await? else { continue };

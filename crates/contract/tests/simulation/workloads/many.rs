@@ -1,4 +1,4 @@
-//! Several keys at once, in any order: `docs/many.md`. A deadlock would break [`Rule::Progress`].
+//! Several keys at once, in any order: `docs/many.md`. A deadlock violates [`Rule::Progress`].
 
 use async_trait::async_trait;
 use futures::future::join_all;

@@ -1,4 +1,4 @@
-//! The move of a stopped fleet to another store, with all that its run has left: `docs/moving.md`.
+//! Moves a stopped fleet to another store, with all the state from its run: `docs/moving.md`.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -25,13 +25,21 @@ async fn move_and_compare(run: &Run, judge: &Judge) -> Result<()> {
     run.journal.reach("Client::transfer_to");
     if options.is_final {
         let late = old.mutex("a")?.try_lock().await;
-        judge.check(Rule::MoveKeepsAll, late.is_err(), format_args!("the old store gave {late:?}"));
-        judge.check(Rule::MoveKeepsAll, old.reopen().await?, format_args!("it was not closed"));
+        judge.check(
+            Rule::MoveKeepsAll,
+            late.is_err(),
+            format_args!("the old store returned {late:?}"),
+        );
+        judge.check(
+            Rule::MoveKeepsAll,
+            old.reopen().await?,
+            format_args!("the store was not closed"),
+        );
         run.journal.reach("Client::reopen");
     }
     wipe_and_restore(run, &new).await?;
     for (key, left) in old.store().records("").await? {
-        // Each shard has lists of its own, so only the answers about them can be compared.
+        // Each shard has its own lists, so they can only be compared through queries.
         if left > Duration::from_hours(1) && !key.as_str().starts_with("leasehold:") {
             let readings = [old.store().read(&key).await?, new.store().read(&key).await?];
             let [old, new] = readings.map(|it| it.written.map(|written| written.value));
@@ -42,7 +50,7 @@ async fn move_and_compare(run: &Run, judge: &Judge) -> Result<()> {
         let lists = [old.job_statuses("").await?, new.job_statuses("").await?];
         let [old, new] =
             lists.map(|jobs| jobs.into_iter().map(|it| (it.key, it.pause)).collect::<Vec<_>>());
-        judge.check(Rule::MoveKeepsAll, old == new, format_args!("{new:?} in place of {old:?}"));
+        judge.check(Rule::MoveKeepsAll, old == new, format_args!("expected {old:?}, got {new:?}"));
     }
     let fence = new.mutex("a")?.lock().await?.fence();
     let greater = judge.holds().into_iter().find(|hold| hold.fence >= fence);
@@ -50,7 +58,7 @@ async fn move_and_compare(run: &Run, judge: &Judge) -> Result<()> {
     Ok(())
 }
 
-/// An operator insists on a move from an empty store, and then takes it back.
+/// Forces a move from an empty store, and then undoes it.
 async fn wipe_and_restore(run: &Run, new: &Client) -> Result<()> {
     let mut options = TransferOptions::default();
     (options.delete, options.force, options.rehearsal) = (true, true, true);

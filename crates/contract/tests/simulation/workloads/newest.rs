@@ -1,4 +1,4 @@
-//! Deployments of which the newest one wins: `docs/deploy.md`.
+//! Deployments where the newest one wins: `docs/deploy.md`.
 
 use std::cell::RefCell;
 
@@ -21,7 +21,7 @@ struct Request {
     sequence: Option<u64>,
     asked: Stamp,
     has_begun: bool,
-    /// When its turn ended. `None` also if its process was killed.
+    /// When its turn ended. Stays `None` if its process was killed.
     ended: Option<Stamp>,
 }
 
@@ -81,7 +81,7 @@ impl Newest {
                 return Ok(());
             };
             if clock::now() < until {
-                self.begins(task, at, lock.key(), grant.fence().expect("a fence"));
+                self.begins(task, at, lock.key(), grant.fence().expect("no fencing token"));
             }
             gateway::work(task, (&grant, until), Share::MUTEX, asked).await?;
             return gateway::release(task, &grant).await;
@@ -99,7 +99,7 @@ impl Newest {
 impl Workload for Newest {
     async fn turn(&self, task: &Task) -> Result<()> {
         let (at, asked, process) = (self.requests.borrow().len(), task.now(), task.process);
-        // Pipelines do not reach their deployment in the order of their numbers.
+        // Pipelines do not reach the deploy step in sequence order.
         let sequence = self.has_numbers.then(|| (at / 2 + task.dice.pick(&[0, 1, 2, 3, 6])) as u64);
         let request = Request { process, sequence, asked, has_begun: false, ended: None };
         task.trace(format_args!("deploys {sequence:?}"));

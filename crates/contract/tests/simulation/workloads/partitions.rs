@@ -17,25 +17,25 @@ use crate::simulation::plan::{Fault, GROUP, PARTITION};
 use crate::simulation::run::{Phase, Run, Target};
 use crate::simulation::task::{Task, Workload, pass};
 
-/// The partitions whose work runs at a worker.
+/// The partitions that a worker is processing.
 type Running = RefCell<Vec<Key>>;
 
 pub(super) struct Partitions {
     keys: Vec<Key>,
-    /// The worker of each process, while it lives.
+    /// Each process's worker, while it is alive.
     workers: RefCell<BTreeMap<usize, Weak<Running>>>,
-    /// When a rule was last fulfilled or excused, for each partition or worker.
+    /// When a rule was last satisfied or excused, for each partition or worker.
     last_fine: RefCell<BTreeMap<(Rule, usize), Duration>>,
 }
 
 impl Partitions {
     pub(super) fn new(dice: &Dice) -> Self {
-        let key = |at| Key::new(&format!("{GROUP}/{at}")).expect("a key");
+        let key = |at| Key::new(&format!("{GROUP}/{at}")).expect("invalid key");
         let keys = (0..dice.pick(&[2, 5, 8, 12])).map(key).collect();
         Self { keys, workers: RefCell::default(), last_fine: RefCell::default() }
     }
 
-    /// A rule may be unfulfilled until dead claims have lapsed, and the workers have looked again.
+    /// A rule may be unsatisfied until dead claims have expired and the workers have polled again.
     fn check_soon(&self, run: &Run, judge: &Judge, (rule, of): (Rule, usize), is_fine: bool) {
         let (now, mut last_fine) = (run.journal.time(), self.last_fine.borrow_mut());
         let since = last_fine.entry((rule, of)).or_insert(now);
@@ -46,7 +46,7 @@ impl Partitions {
         let looks =
             Duration::from_secs(if run.plan.kind.guarantees().answers_slowly { 40 } else { 4 });
         let is_recent = now < *since + run.plan.aftermath() + looks + run.plan.soon() * 3;
-        judge.check(rule, is_recent, format_args!("not for number {of} since {since:?}"));
+        judge.check(rule, is_recent, format_args!("unsatisfied for number {of} since {since:?}"));
     }
 }
 
@@ -104,11 +104,11 @@ impl Workload for Partitions {
         troubles.retain(|it| it.until + run.plan.soon() >= run.journal.time());
         let is_hit = |target| troubles.iter().any(|it| it.target == target);
         let is_up = |key: &Key| !is_hit(Target::Server(run.shard_of(key)));
-        let group_is_up = is_up(&Key::new(GROUP).expect("a key"));
+        let group_is_up = is_up(&Key::new(GROUP).expect("invalid key"));
         let workers = self.workers.borrow();
         let workers: Vec<_> =
             (0..run.plan.processes.len()).map(|at| workers.get(&at)?.upgrade()).collect();
-        // A worker in trouble may keep its share without working on it.
+        // A faulty worker may keep its share without working on it.
         let are_well = (0..workers.len()).all(|at| !is_hit(Target::Process(at)));
         let can_work = group_is_up && are_well && workers.iter().any(Option::is_some);
         for (at, key) in self.keys.iter().enumerate() {
@@ -116,13 +116,13 @@ impl Workload for Partitions {
             let is_fine = has_owner || !can_work || !is_up(key);
             self.check_soon(run, judge, (Rule::PartitionsHaveOwners, at), is_fine);
         }
-        // A worker that lives and cannot hand over keeps more than its share.
+        // A live worker that cannot hand over keeps more than its share.
         let only_die = troubles.iter().all(|it| {
             matches!(it.fault, Fault::Kill | Fault::CrashLoop)
                 || matches!(it.target, Target::Records(_))
         });
         let share = self.keys.len() / workers.len();
-        // Beside restarts that are faster than their looks, the others have their shares in sum.
+        // If a process restarts faster than the others poll, only their total share is guaranteed.
         let healthy = workers.iter().enumerate().filter(|(at, _)| !is_hit(Target::Process(*at)));
         let owned: Vec<_> =
             healthy.filter_map(|(_, it)| Some(it.as_ref()?.borrow().len())).collect();

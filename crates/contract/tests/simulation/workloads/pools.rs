@@ -8,9 +8,9 @@ use crate::simulation::task::{Task, Workload};
 
 pub(super) struct Pools;
 
-/// The share of the member that a guard holds.
+/// Returns the share of the pool member that a guard holds.
 pub(super) fn share_of(guard: &Guard, pool: &Pool, shares: &[Share]) -> Share {
-    shares[pool.members().iter().position(|it| it.key() == guard.key()).expect("a member")]
+    shares[pool.members().iter().position(|it| it.key() == guard.key()).expect("not a member")]
 }
 
 #[async_trait(?Send)]

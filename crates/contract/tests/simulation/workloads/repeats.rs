@@ -1,4 +1,4 @@
-//! Requests with an id, whose copies reach the store as they would through gateways: `docs/http.md`.
+//! Requests with an id, whose duplicates reach the store as if via gateways: `docs/http.md`.
 
 use std::time::Duration;
 
@@ -11,8 +11,9 @@ use crate::simulation::plan::Fault;
 use crate::simulation::store::kind::Kind;
 use crate::simulation::task::{Task, pass};
 
-/// Whether a request may be repeated in this run. ZooKeeper cannot return a token again, and the
-/// decision about a claim is a record, so these faults could let a stray copy release a hold.
+/// Returns whether a request may be repeated in this run. ZooKeeper cannot return a token twice,
+/// and the decision about a claim is a record, so these faults could let a stray duplicate release
+/// a hold.
 fn may_repeat(task: &Task, has_strays: bool) -> bool {
     let plan = &task.run.plan;
     let loses_records = [Fault::Rollback, Fault::RecordRollback, Fault::Eviction];
@@ -21,8 +22,8 @@ fn may_repeat(task: &Task, has_strays: bool) -> bool {
         && !(has_strays && plan.faults.iter().any(|fault| loses_records.contains(fault)))
 }
 
-/// Like [`gateway::claim`], but the response to a first copy may be lost. With `has_strays`, more
-/// copies arrive at any time, and their gateways abandon whatever they get.
+/// Like [`gateway::claim`], but the response to the first attempt may be lost. With `has_strays`,
+/// more duplicates arrive at random times, and their gateways abandon whatever they get.
 pub(super) async fn claim(
     task: &Task,
     lock: &Lock,
@@ -59,7 +60,7 @@ pub(super) async fn claim(
     }
 }
 
-/// A copy whose caller has disconnected. Its gateway notices that during or after the claim.
+/// Sends a duplicate whose caller has disconnected. Its gateway notices during or after the claim.
 async fn stray(client: Client, lock: Lock, [delay, patience, noticed]: [Duration; 3]) {
     pass(delay).await;
     let claimed = tokio::time::timeout(noticed, client.claim(&lock, None, pass(patience))).await;

@@ -7,7 +7,7 @@ use leasehold_core::line::Share;
 use crate::simulation::plan::SLOTS;
 use crate::simulation::task::{Task, Workload};
 
-/// One slot of the greatest limit.
+/// One slot at the highest limit.
 const SHARE: Share = Share { units: 1, limit: 3 };
 
 pub(super) struct Slots;

@@ -16,7 +16,7 @@ use crate::simulation::task::{Task, Workload, pass, ran_out_unanswered};
 pub(super) struct Transactions {
     database: rusqlite::Connection,
     deliveries: Cell<usize>,
-    /// The result of each call by its delivery, without the unknown ones: whether it has committed.
+    /// Whether each delivery was reported as committed, excluding unknown outcomes.
     answers: RefCell<Vec<(String, bool)>>,
 }
 
@@ -29,7 +29,7 @@ impl Transactions {
     }
 }
 
-/// A simulated connection. It has the real one from the beginning of its transaction to the end.
+/// A simulated connection. It owns the real one for the duration of its transaction.
 struct Link<'a> {
     database: &'a rusqlite::Connection,
     task: &'a Task,
@@ -55,12 +55,12 @@ impl Connection for Link<'_> {
             return Ok(None);
         }
         if is_cut() {
-            return Err(failure("the request is lost"));
+            return Err(failure("the request was lost"));
         }
         let answer = self.database.query_row(sql, params_from_iter(values), |row| row.get(0));
         self.is_open = !self.database.is_autocommit();
         if is_cut() {
-            Err(failure("the answer is lost"))
+            Err(failure("the response was lost"))
         } else {
             Ok(answer.optional().expect(sql))
         }
@@ -75,7 +75,7 @@ impl Connection for Link<'_> {
 
 impl Drop for Link<'_> {
     fn drop(&mut self) {
-        let detail = format_args!("a connection goes back with an open transaction");
+        let detail = format_args!("a connection was returned with an open transaction");
         self.task.judge.check(Rule::TransferIsWhole, !self.is_open, detail);
     }
 }
@@ -91,7 +91,7 @@ impl Workload for Transactions {
         let enter = || self.database.execute("INSERT INTO entries VALUES (?, ?)", [&id, &delivery]);
         let work = async |_: &mut Link<'_>, guards: &[Guard]| {
             enter().unwrap();
-            // Work that hears of its loss returns early, without an error.
+            // Work that detects a lost lock returns early, without an error.
             if task.work(&guards[0], Share::MUTEX, asked).await {
                 enter().unwrap();
             }
@@ -122,10 +122,15 @@ impl Workload for Transactions {
     fn review(&self, _: &Run, judge: &Judge) {
         let finds = |sql: &str| self.database.prepare(sql).unwrap().exists([]).unwrap();
         let is_wrong = finds("SELECT 1 FROM entries GROUP BY id HAVING count(*) <> 2");
-        judge.check(Rule::TransferIsWhole, !is_wrong, format_args!("half a transfer, or two"));
+        judge.check(
+            Rule::TransferIsWhole,
+            !is_wrong,
+            format_args!("a transfer is partial or duplicated"),
+        );
         for (delivery, has_committed) in self.answers.take() {
             let is_there = finds(&format!("SELECT 1 FROM entries WHERE delivery = '{delivery}'"));
-            let detail = format_args!("delivery {delivery} was answered with {has_committed}");
+            let detail =
+                format_args!("delivery {delivery} was reported as committed: {has_committed}");
             judge.check(Rule::CommitIsReported, is_there == has_committed, detail);
         }
     }

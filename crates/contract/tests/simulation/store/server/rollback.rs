@@ -1,4 +1,4 @@
-//! The ways in which a server loses data. Each loss goes into the ledger.
+//! The ways in which a server loses data. Each loss is recorded in the ledger.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -26,7 +26,7 @@ impl Server {
                 continue;
             }
             if self.kind == Kind::Redis {
-                // The driver knows its hold, and does not take an older place in line for it.
+                // The driver knows its hold, and does not mistake an older queue position for it.
                 line.retain(|it| it.claim.id != entry.claim.id || it.fence == entry.fence);
                 self.ledger.void.push(entry.claim.id);
             } else {
