@@ -153,35 +153,36 @@ fn proxy_for(gateway: &Uri, host_and_port: &str) -> Result<Option<Intercept>> {
 }
 
 #[cfg(test)]
+#[cfg(unix)] // The table has Unix paths.
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_url_lists_hosts_or_whole_addresses() {
-        let bases = |url| parse(url, None).unwrap().into_iter().map(|it| it.base).collect();
-        let bases: [Vec<String>; 2] =
-            ["https://a,b:7600/locks/?ca=/ca", "https://a:443/locks, https://b:7600/locks?ca=/ca"]
-                .map(bases);
-        assert_eq!(bases, [["https://a/locks", "https://b:7600/locks"]; 2]);
-        let first = parse("https://a,https://b?ca=/ca", None).unwrap().remove(0);
-        assert_eq!(first.tls.unwrap().ca.unwrap().to_str(), Some("/ca"));
+    const TABLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../clients/cases/addresses.table");
+
+    fn describe(address: &Address) -> String {
+        let Tls { ca, identity } = address.tls.clone().unwrap_or_default();
+        let (cert, key) = identity.unzip();
+        let files = [("ca", ca), ("cert", cert), ("key", key)].into_iter();
+        let files = files.filter_map(|(name, file)| Some(format!("{name}={}", file?.display())));
+        std::iter::once(address.base.clone()).chain(files).collect::<Vec<_>>().join(" ")
     }
 
     #[test]
-    fn an_invalid_url_is_rejected_without_showing_it() {
-        for url in [
-            "https://me:secret@a",
-            "https://secret@a",
-            "https://a?token=secret",
-            "https://a?prefix=secret",
-            "http://a?ca=secret",
-            "https://a,redis://secret",
-            "https://a?ca=/secret?cert=/c",
-            "https://a/${secret}",
-            "https://",
-        ] {
-            let error = format!("{:?}", parse(url, None).unwrap_err());
-            assert!(!error.contains("secret"), "{error}");
+    fn addresses_are_parsed_as_in_the_other_clients() {
+        let table = std::fs::read_to_string(TABLE).unwrap();
+        for row in table.lines().filter(|row| !row.is_empty() && !row.starts_with('#')) {
+            let (url, expected) = row.split_once(" | ").unwrap();
+            let (gateways, _) = expected.split_once(" credentials_file=").unwrap_or((expected, ""));
+            match parse(url.trim(), None) {
+                Ok(all) => {
+                    assert_eq!(all.iter().map(describe).collect::<Vec<_>>().join("; "), gateways);
+                    assert_eq!(all[0].login.can_change(), gateways != expected, "{row}");
+                }
+                Err(error) => {
+                    let error = format!("{error:?}").to_lowercase();
+                    assert!(expected == "invalid" && !error.contains("secret"), "{row}: {error}");
+                }
+            }
         }
     }
 }
