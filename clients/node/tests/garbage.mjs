@@ -67,13 +67,13 @@ test("any answer of a gateway can be read", async (context) => {
   ];
   for (let turn = 0; turn < 200; turn += 1) {
     said = answer();
-    for (const call of calls) {
+    await Promise.all(calls.map(async (call) => {
       const shown = `${call}\n${said.slice(0, 2_000)}`;
       const result = await call().catch((error) => {
         assert.ok(error instanceof LeaseholdError, `${error.stack}\n${shown}`);
         return null;
       });
       assert.notStrictEqual(result, undefined, shown);
-    }
+    }));
   }
 });

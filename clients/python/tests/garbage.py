@@ -8,6 +8,7 @@ import threading
 import unittest
 from http.server import BaseHTTPRequestHandler
 from random import Random
+from unittest import mock
 
 from leasehold_client import Error
 from tests.site import Meddling
@@ -68,6 +69,7 @@ class Garbled(BaseHTTPRequestHandler):
 
 
 class GarbageTest(unittest.TestCase):
+    @mock.patch("leasehold_client.http.gateways.MAX_RESENDS", 0)  # their backoff adds up
     def test_any_answer_of_a_gateway_can_be_read(self):
         server = socketserver.TCPServer(("127.0.0.1", 0), Garbled)
         self.addCleanup(server.server_close)

@@ -94,11 +94,12 @@ class IdempotencyTest(SiteTest):
 
     @gateway_only
     def test_an_empty_answer_does_not_say_that_work_is_done(self) -> None:
-        answers = [{}, {"turn": None}, {"result": "1"}, {"turn": None, "result": json.dumps(2)}]
+        done = {"type": "/problems#done", "result": json.dumps(2)}
+        answers = [(200, {}), (200, {"turn": None, "result": "1"}), (409, done)]
 
         class Garbled(Meddling):
             def _send(self, *_: Any) -> Any:
-                return 200, answers.pop(0)
+                return answers.pop(0)
 
         self.assertEqual(Garbled(*self.addresses).run_idempotent("garbled", self.fail), 2)
 

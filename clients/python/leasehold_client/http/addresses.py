@@ -27,10 +27,11 @@ class Address(NamedTuple):
 
 def parse_addresses(given: tuple[str, ...]) -> list[Address]:
     """Parses `https://A,B/PREFIX?OPTIONS`. A URL without options uses those of the last one."""
-    if not all("://" in it for it in given):
+    for text in (it for it in given if "://" not in it):
+        shown = text if re.fullmatch(HOST_AND_PORT, text) and ":" in text else "HOST:PORT"
         raise ValueError(
-            'the address has no scheme. Use Client("redis://HOST") or another store\'s URL, or '
-            'Client("http://HOST:7600") for a gateway.'
+            f'the address has no scheme. Use Client("redis://{shown}") or another store\'s URL, or '
+            f'Client("http://{shown}") for a gateway.'
         )
     urls = re.split(r",(?=[^,]*://)", ",".join(map(str.strip, ",".join(given).split(","))))
     shared = urls[-1].partition("?")[2]
