@@ -4,22 +4,20 @@ use std::time::Duration;
 
 use leasehold::internal::RequestId;
 use leasehold::{Claimed, Client, Grant, Lock, Moment, Result};
+use leasehold_core::waiter::LONG_TTL;
 
 use super::gateway;
 use crate::simulation::judge::Rule;
-use crate::simulation::plan::Fault;
+use crate::simulation::plan::{Fault, Plan};
 use crate::simulation::store::kind::Kind;
 use crate::simulation::task::{Task, pass};
 
-/// Returns whether a request may be repeated in this run. ZooKeeper cannot return a token twice,
-/// and the decision about a claim is a record, so these faults could let a stray duplicate release
-/// a hold.
-fn may_repeat(task: &Task, has_strays: bool) -> bool {
-    let plan = &task.run.plan;
+/// Returns whether stray duplicates are harmless in this run. The decision about a claim is a
+/// record, so losing it could let a duplicate release a hold. A duplicate that adopts a place and
+/// then disconnects is like a waiter that crashes, and may leave a long lease behind.
+fn allows_strays(plan: &Plan) -> bool {
     let loses_records = [Fault::Rollback, Fault::RecordRollback, Fault::Eviction];
-    plan.kind != Kind::ZooKeeper
-        && task.is_troubled()
-        && !(has_strays && plan.faults.iter().any(|fault| loses_records.contains(fault)))
+    plan.ttl <= LONG_TTL && !plan.faults.iter().any(|fault| loses_records.contains(fault))
 }
 
 /// Like [`gateway::claim`], but the response to the first attempt may be lost. With `has_strays`,
@@ -29,13 +27,14 @@ pub(super) async fn claim(
     lock: &Lock,
     has_strays: bool,
 ) -> Result<Option<(Grant, Moment)>> {
-    if !may_repeat(task, has_strays) || task.dice.one_in(2) {
+    // ZooKeeper cannot return a token twice.
+    if task.run.plan.kind == Kind::ZooKeeper || !task.is_troubled() || task.dice.one_in(2) {
         return gateway::claim(task, lock).await;
     }
     let (plan, asked) = (&task.run.plan, task.now());
     let id = format!("{:016x}{:016x}", task.dice.bits(), asked.step);
     let lock = lock.clone().for_request(Some(RequestId::parse(&id, None)?));
-    if has_strays && task.dice.one_in(2) {
+    if has_strays && allows_strays(plan) && !task.dice.one_in(3) {
         for _ in 0..=task.dice.below(2) {
             let times =
                 [(); 3].map(|()| task.dice.up_to(task.dice.pick(&[plan.tick(), plan.soon()])));
