@@ -115,6 +115,8 @@ impl Remote {
                 Ok(decision) => decision,
                 Err(error) => {
                     attempts.settle::<()>(Err(error)).await?;
+                    // A gateway gives the store only a second for a request that does not wait.
+                    is_waiting = true;
                     continue;
                 }
             };
