@@ -32,6 +32,10 @@ type gateway struct {
 
 func startGateway(t *testing.T, store string, flags ...string) *gateway {
 	t.Helper()
+	// A new part of a Redis server may start in quarantine, which an attempt would not wait for.
+	first := open(t, store)
+	want(t, acquire(t, first, "connect").Release(), nil)
+	want(t, first.Close(), nil)
 	g := &gateway{Cmd: exec.Command(os.Getenv("LEASEHOLD_PROGRAM"), append([]string{"serve", "--store", store, "--listen=127.0.0.1:0"}, flags...)...)}
 	g.SysProcAttr = endWithTests
 	output, said := check(g.StderrPipe()), ""

@@ -90,7 +90,7 @@ final class Steps {
                 "astray", first + "/nowhere," + second));
         urls.forEach((name, url) -> {
             if (steps.contains(" " + name + ".")) {
-                things.put(name, site.keep(site.builder(url).open()));
+                things.put(name, site.connected(site.builder(url)));
             }
         });
     }
