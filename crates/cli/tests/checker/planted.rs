@@ -53,13 +53,13 @@ fn a_compare_and_set_without_a_version_is_found() {
     );
 }
 
-/// The bug only shows once the tokens have run ahead of the clock.
+/// A reservation of one token is still correct.
 #[test]
 fn a_reservation_of_undrawn_tokens_is_found() {
     assert_found_at(
         &Postgres::start().url(),
         "many := least(many, highest - lowest);",
-        "",
+        "many := many * 2 - 1;",
         "a fencing token did not increase",
     );
 }

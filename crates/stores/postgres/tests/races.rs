@@ -80,7 +80,8 @@ async fn judges_do_not_deadlock() {
     for round in 0..10 {
         let (one, two) = (format!("one {round}"), format!("two {round}"));
         server.psql(&format!(
-            "INSERT INTO leasehold.sessions SELECT gen_random_uuid(), '', '', '1s', \
+            "SELECT leasehold.lock_keys(ARRAY['{one}', '{two}']); \
+             INSERT INTO leasehold.sessions SELECT gen_random_uuid(), '', '', '1s', \
              clock_timestamp() - interval '1s' FROM generate_series(1, 100); \
              INSERT INTO leasehold.claims SELECT id, id, '{one}', row_number() OVER (ORDER BY id), \
              1, 1, '', now() FROM leasehold.sessions WHERE channel = '' AND NOT dead; \
@@ -108,7 +109,8 @@ async fn judging_a_session_writes_no_version_of_the_lock() {
     let server = Server::start();
     let node = Node::new(&server.url()).await;
     server.psql(
-        "INSERT INTO leasehold.sessions SELECT gen_random_uuid(), '', '', '1s', \
+        "SELECT leasehold.lock_key('k'); \
+         INSERT INTO leasehold.sessions SELECT gen_random_uuid(), '', '', '1s', \
              clock_timestamp() - interval '1s' FROM generate_series(1, 100); \
          INSERT INTO leasehold.claims SELECT id, id, 'k', row_number() OVER (ORDER BY id), \
              1, 1, '', now() FROM leasehold.sessions WHERE channel = ''",
