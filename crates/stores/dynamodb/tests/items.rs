@@ -114,7 +114,7 @@ async fn cleanup_samples_reach_every_item_at_a_bounded_cost() {
     assert_eq!(Vec::from_iter(found), ["k0", "k1", "k2"]);
 }
 
-/// The figures in the README's cost table.
+/// The figures in the cost table of `DESIGN.md`.
 #[tokio::test]
 async fn a_lock_costs_one_read_unit_and_two_write_units() {
     let relay = Relay::start().await;
