@@ -43,10 +43,10 @@ impl Worker {
             let mut worker = Self::spawn(bench.worker(), &["hold", key, &ttl]);
             let line = worker.line().await;
             let fence = line
-                .strip_prefix("unexpected output")
-                .expect("not a fencing token")
+                .strip_prefix("held ")
+                .expect("unexpected output")
                 .parse()
-                .expect("no fencing token");
+                .expect("not a fencing token");
             // A stall may already have cost the worker its lock.
             if worker.check_lock().await == "good" {
                 return (worker, Fence::new(fence));
@@ -57,13 +57,13 @@ impl Worker {
 
     /// Reads the remaining output and checks that the worker exits successfully.
     pub(super) async fn remaining_output(mut self) -> Vec<String> {
-        let mut remaining_output = Vec::new();
+        let mut output = Vec::new();
         while let Some(line) = self.lines.next_line().await.expect("failed to read") {
-            remaining_output.push(line);
+            output.push(line);
         }
-        remaining_output.retain(|line| !is_test_runner_output(line));
+        output.retain(|line| !is_test_runner_output(line));
         assert!(self.child.wait().await.expect("failed to wait").success(), "a worker failed");
-        remaining_output
+        output
     }
 
     async fn line(&mut self) -> String {
