@@ -322,7 +322,7 @@ def arguments():
         parser.error(f"unknown: {', '.join(unknown)}; there are {', '.join(PEERS)}")
     args.peers = args.peers or list(PEERS)
     if absent := sorted(set(missing(args.peers))):
-        sys.exit(f"missing: {', '.join(absent)}; docs/peers.md has the commands")
+        sys.exit(f"missing: {', '.join(absent)}; see docs/how-it-is-tested.md")
     if args.write:
         page_around(args.write)  # This fails if the page has no place for the table.
     return args
