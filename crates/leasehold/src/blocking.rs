@@ -571,7 +571,7 @@ mod tests {
 
     /// Shutdown must not wait for a task that never started.
     #[test]
-    fn a_client_that_was_never_used_ends_at_once() {
+    fn an_unused_client_shuts_down_immediately() {
         let client = Client::open("memory:").unwrap();
         let ended = client.client.ended();
         drop(client);
@@ -584,9 +584,9 @@ mod tests {
         let client = Client::open("memory:").unwrap();
         let mut runtime = Runtime::new(Vec::new()).unwrap();
         runtime.process += 1;
-        let office = Election::new(client.client.election("k").unwrap(), &Arc::new(runtime));
-        let mut events = office.observe();
-        let error = events.find_map(Result::err).expect("nothing answers here");
+        let election = Election::new(client.client.election("k").unwrap(), &Arc::new(runtime));
+        let mut events = election.observe();
+        let error = events.find_map(Result::err).expect("the observer should report an error");
         assert_eq!(error.kind(), ErrorKind::Unsupported);
         assert!(events.next().is_none());
     }

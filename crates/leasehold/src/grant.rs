@@ -204,7 +204,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_describes_its_hold_and_other_texts_are_refused() {
+    fn valid_tokens_round_trip_and_invalid_ones_are_rejected() {
         let key = Key::new("k").unwrap();
         let hex = "1646a86a.000102030405060708090a7f80abfeff";
         for token in [
@@ -218,9 +218,13 @@ mod tests {
             assert_eq!(grant.token(), *token);
             assert_eq!(grant.is_place(), token.starts_with("place"));
             let other = Grant::from_token(Key::new("l").unwrap(), token);
-            assert_eq!(other.unwrap_err().kind(), ErrorKind::Invalid, "a token of another key");
+            assert_eq!(
+                other.unwrap_err().kind(),
+                ErrorKind::Invalid,
+                "the token is for another key"
+            );
         }
-        for strange in [
+        for invalid in [
             "",
             ".",
             "...",
@@ -243,7 +247,7 @@ mod tests {
             &format!("s.9000.900.{hex}-1of2-"),
             &format!("s.9000.900.{hex}-1of99999999999"),
         ] {
-            assert!(Grant::from_token(key.clone(), strange).is_err(), "{strange}");
+            assert!(Grant::from_token(key.clone(), invalid).is_err(), "{invalid}");
         }
     }
 }

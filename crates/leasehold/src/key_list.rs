@@ -403,7 +403,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_pages_have_room_for_a_hundred_thousand_keys() {
+    fn the_pages_fit_a_hundred_thousand_keys() {
         let mut sizes = std::collections::BTreeMap::<u64, usize>::new();
         for key in (0..100_000).map(|number| format!("{number:0100}")) {
             *sizes.entry(hash(&key) % PAGE_COUNT).or_default() += size_of_key(&key);

@@ -427,7 +427,7 @@ async fn wait_for(
 /// Removes and returns the lost guards. This scans all guards, so do not call it once per lock.
 fn take_lost(taken: &mut Taken) -> Vec<Guard> {
     #[cfg(test)]
-    tests::LOOKS.set(tests::LOOKS.get() + 1);
+    tests::SCANS.set(tests::SCANS.get() + 1);
     taken.extract_if(.., |_, guard| guard.check().is_err()).map(|(_, guard)| guard).collect()
 }
 
@@ -489,15 +489,15 @@ mod tests {
 
     thread_local! {
         /// How many times all guards were scanned.
-        pub(super) static LOOKS: Cell<usize> = const { Cell::new(0) };
+        pub(super) static SCANS: Cell<usize> = const { Cell::new(0) };
     }
 
     #[tokio::test]
-    async fn a_lock_that_is_lost_meanwhile_is_not_counted() {
+    async fn take_lost_removes_only_the_lost_locks() {
         let client = Client::open("memory:").unwrap();
         let mut taken = Taken::new();
-        for (at, key) in ["a", "b"].into_iter().enumerate() {
-            taken.insert(at, client.mutex(key).unwrap().lock().await.unwrap());
+        for (index, key) in ["a", "b"].into_iter().enumerate() {
+            taken.insert(index, client.mutex(key).unwrap().lock().await.unwrap());
         }
         client.store().revoke(taken[&0].key(), &taken[&0].entry().claim.id).await.unwrap();
         taken[&0].lost().await;
@@ -505,15 +505,15 @@ mod tests {
         assert!(taken.keys().eq([&1]));
     }
 
-    /// Regression test: each lock used to scan all earlier guards and create a timer for each.
+    /// Scanning all earlier guards for each lock, with a timer for each, would take quadratic time.
     #[tokio::test]
-    async fn a_lock_costs_no_look_at_the_locks_before_it() {
+    async fn acquiring_a_lock_does_not_scan_earlier_guards() {
         let client = Client::open("memory:").unwrap();
         let locks: Vec<_> = (0..100).map(|n| client.mutex(format!("k/{n}")).unwrap()).collect();
         let locks: Vec<_> = locks.iter().collect();
         let guards =
             wait_for_each(&locks, FirstWait::For(None), &LastGrant::default()).await.unwrap();
         assert!(guards.iter().map(Guard::key).eq(locks.into_iter().map(Lock::key)));
-        assert_eq!(LOOKS.get(), 1, "only before the work begins");
+        assert_eq!(SCANS.get(), 1, "guards should only be scanned once, at the end");
     }
 }

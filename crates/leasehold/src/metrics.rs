@@ -442,7 +442,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_has_the_label_of_the_first_pattern_that_fits() {
+    fn a_key_is_labelled_with_the_first_matching_pattern() {
         let groups = KeyGroups::new(["jobs/nightly", "jobs/*", "a*"]);
         for (key, label) in
             [("jobs/nightly", "jobs/nightly"), ("jobs/7", "jobs/*"), ("a", "a*"), ("b", "*")]
@@ -483,7 +483,7 @@ mod tests {
     /// Counting only the release would show -1 locks.
     #[cfg(feature = "metrics")]
     #[test]
-    fn a_recorder_that_comes_during_a_hold_does_not_count_it() {
+    fn a_recorder_installed_during_a_hold_does_not_count_it() {
         let (groups, key, recorder) =
             (KeyGroups::default(), Key::new("k").unwrap(), Names::default());
         let begun = (WaitMetrics::begin(&groups, &key), HoldMetrics::begin(&groups, &key));
@@ -493,7 +493,7 @@ mod tests {
 
     #[cfg(feature = "metrics")]
     #[tokio::test]
-    async fn a_loss_counts_once_if_the_holder_notices_it_first() {
+    async fn a_loss_is_counted_once_if_the_holder_notices_it_first() {
         let (recorder, short) = (Names::default(), std::time::Duration::from_millis(300));
         let _records = ::metrics::set_default_local_recorder(&recorder);
         let builder = crate::Client::builder().url("memory:").max_hold(short);
@@ -513,11 +513,15 @@ mod tests {
 
     #[cfg(feature = "metrics")]
     #[test]
-    fn the_page_lists_all_metrics() {
+    fn the_docs_list_all_metrics() {
         let page = include_str!("../docs/metrics.md").split("\n## From the").next().unwrap();
         for (name, _) in METRICS {
             assert!(page.contains(&format!("| `{name}` |")), "{name}");
         }
-        assert_eq!(page.matches("| `leasehold_").count(), METRICS.len() + 2, "with the gateway's");
+        assert_eq!(
+            page.matches("| `leasehold_").count(),
+            METRICS.len() + 2,
+            "including the gateway's two"
+        );
     }
 }

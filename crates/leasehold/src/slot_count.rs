@@ -126,7 +126,7 @@ mod tests {
     use crate::slots::Slots;
 
     #[test]
-    fn exactly_as_many_fractions_as_slots_fit_into_the_whole() {
+    fn the_share_of_one_slot_fits_exactly_slot_count_times() {
         for slots in 1..=Slots::MAX {
             let one = u64::from(part(1, slots).units);
             assert!(one * u64::from(slots) <= u64::from(Share::WRITER.limit), "{slots}");

@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn the_chain_ends_at_the_holder_who_works() {
+    fn the_chain_ends_at_a_holder_that_is_not_waiting() {
         let lines = lines(&[
             ("a", &[party("h:1", 9)], &[party("h:9", 1)]),
             ("b", &[party("i:2", 8)], &[party("h:5", 3), party("h:3 in h:1", 2)]),
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn a_circle_is_a_deadlock_and_the_last_waiter_closed_it() {
+    fn a_cycle_is_a_deadlock_closed_by_its_last_waiter() {
         let lines = lines(&[
             ("a", &[party("h:1", 9)], &[party("i:4 in i:2", 3)]),
             ("b", &[party("i:2", 8)], &[party("h:3 in h:1", 5)]),
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn two_tasks_of_a_process_are_no_circle() {
+    fn two_tasks_in_one_process_are_not_a_cycle() {
         let lines = lines(&[
             ("a", &[party("h:1", 9)], &[party("h:2", 3)]),
             ("b", &[party("h:2", 8)], &[party("h:1", 5)]),
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn a_free_hold_of_a_semaphore_prevents_the_deadlock() {
+    fn an_unblocked_semaphore_holder_prevents_a_deadlock() {
         let slot = |owner, age| sharing(1, 2, owner, age);
         let holders = [slot("h:1", 9), slot("i:2", 9)];
         let both = sharing(2, 2, "h:1", 9);
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn two_that_need_the_slots_of_each_other_are_a_deadlock() {
+    fn holders_waiting_for_each_others_slots_are_a_deadlock() {
         let slot = |owner| sharing(1, 2, owner, 5);
         let holders = [slot("h:1"), slot("i:2")];
         let waiters = [slot("h:3 in h:1"), slot("i:4 in i:2")];
@@ -189,12 +189,12 @@ mod tests {
             Why::follow(&lines(&[("pool", holders, waiters)]), &key("pool"))
         };
         assert_eq!(of(&holders, &waiters).deadlock().len(), 1);
-        assert!(of(&holders, &waiters[..1]).deadlock().is_empty(), "i:2 still works");
+        assert!(of(&holders, &waiters[..1]).deadlock().is_empty(), "i:2 is not waiting");
     }
 
     /// The writer may give up, which lets the reader share the lock with its outer process.
     #[test]
-    fn a_reader_behind_a_writer_is_no_deadlock() {
+    fn a_reader_behind_a_writer_is_not_a_deadlock() {
         let of = |owner, units| sharing(units, u32::MAX, owner, 5);
         let [holder, writer] = [of("h:1", 1), of("i:2", u32::MAX)];
         let inner = |units| {
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_inside_a_run_has_the_name_of_both() {
+    fn a_nested_process_name_includes_its_parent() {
         assert_eq!(name_inside("h:2".into(), "h:1"), "h:2 in h:1");
         assert_eq!(name_inside("h:2".into(), ""), "h:2");
         assert_eq!(name_inside("h:2".into(), &"x".repeat(5_000)), "h:2");

@@ -1,14 +1,14 @@
-//! The API for code without async, also on threads of a runtime.
+//! The blocking API, including its use on a Tokio runtime's threads.
 
 use std::time::Duration;
 
 use leasehold::stores::Memory;
 use leasehold::{Client, ErrorKind, Released, blocking, clock};
 
-/// Longer than a stall of the machine.
+/// Long enough to survive a stall on a busy machine.
 const TTL: Duration = Duration::from_secs(6);
 
-fn over(store: &Memory) -> blocking::Client {
+fn client_for(store: &Memory) -> blocking::Client {
     blocking::Client::build(Client::builder().store(store.clone()).ttl(TTL)).unwrap()
 }
 
@@ -16,32 +16,32 @@ fn over(store: &Memory) -> blocking::Client {
 async fn a_blocking_client_works_inside_spawn_blocking() {
     let store = Memory::new();
     let work = move || {
-        let client = over(&store);
+        let client = client_for(&store);
         let guard = client.mutex("k").unwrap().lock().unwrap();
-        assert!(over(&store).mutex("k").unwrap().try_lock().unwrap().is_none());
+        assert!(client_for(&store).mutex("k").unwrap().try_lock().unwrap().is_none());
         guard.release().unwrap()
     };
     assert_eq!(tokio::task::spawn_blocking(work).await.unwrap(), Released::Held);
 }
 
 #[tokio::test]
-async fn a_blocking_wait_for_the_loss_ends_only_with_the_loss() {
+async fn blocking_lost_returns_only_after_the_lock_is_lost() {
     let store = Memory::new();
-    let waiting = move || {
-        let brief = Client::builder().store(store).ttl(TTL).max_hold(TTL * 4 / 3);
-        let client = blocking::Client::build(brief).unwrap();
-        let began = clock::now();
+    let wait_for_loss = move || {
+        let builder = Client::builder().store(store).ttl(TTL).max_hold(TTL * 4 / 3);
+        let client = blocking::Client::build(builder).unwrap();
+        let start = clock::now();
         let guard = client.mutex("k").unwrap().lock().unwrap();
         guard.lost();
         assert!(guard.check().is_err());
-        assert!(clock::now() >= began + TTL);
+        assert!(clock::now() >= start + TTL);
     };
-    tokio::task::spawn_blocking(waiting).await.unwrap();
+    tokio::task::spawn_blocking(wait_for_loss).await.unwrap();
 }
 
-/// A library may cancel the token that it was given.
+/// Application code may pass the token to a library that cancels it.
 #[tokio::test]
-async fn a_cancelled_copy_of_the_token_does_not_end_the_hold() {
+async fn cancelling_the_guards_token_does_not_lose_the_lock() {
     let client = Client::builder().store(Memory::new()).build().unwrap();
     let guard = client.mutex("k").unwrap().lock().await.unwrap();
     guard.cancellation().cancel();
@@ -51,40 +51,40 @@ async fn a_cancelled_copy_of_the_token_does_not_end_the_hold() {
 }
 
 #[test]
-fn close_keeps_the_lock_of_a_block_that_is_running() {
+fn close_does_not_release_a_lock_while_its_closure_runs() {
     let store = Memory::new();
     let client =
         blocking::Client::build(Client::builder().store(store.clone()).ttl(20 * TTL)).unwrap();
-    let (lock, other) = (client.mutex("k").unwrap(), over(&store).mutex("k").unwrap());
-    let step = std::sync::Barrier::new(2);
+    let (lock, other) = (client.mutex("k").unwrap(), client_for(&store).mutex("k").unwrap());
+    let barrier = std::sync::Barrier::new(2);
     std::thread::scope(|scope| {
-        let block = scope.spawn(|| lock.run(|_| [step.wait(), step.wait()].len()));
-        step.wait();
-        let (closed, taken) = (client.close(), other.try_lock());
-        step.wait();
-        assert!(taken.unwrap().is_none(), "a second holder");
+        let holder = scope.spawn(|| lock.run(|_| [barrier.wait(), barrier.wait()].len()));
+        barrier.wait();
+        let (closed, acquired) = (client.close(), other.try_lock());
+        barrier.wait();
+        assert!(acquired.unwrap().is_none(), "a second client acquired the lock");
         assert_eq!(closed.unwrap_err().kind(), ErrorKind::TimedOut);
-        assert_eq!(block.join().unwrap().unwrap_err().kind(), ErrorKind::Lost);
+        assert_eq!(holder.join().unwrap().unwrap_err().kind(), ErrorKind::Lost);
     });
-    drop(other.lock_within(5 * TTL).expect("it is released when the block returns"));
+    drop(other.lock_within(5 * TTL).expect("the closure's return should release the lock"));
 }
 
 #[test]
-fn close_succeeds_if_a_block_stops_at_the_loss() {
+fn close_succeeds_if_the_closure_stops_on_lock_loss() {
     let store = Memory::new();
-    let client = over(&store);
-    let (lock, began) = (client.mutex("k").unwrap(), std::sync::Barrier::new(2));
+    let client = client_for(&store);
+    let (lock, started) = (client.mutex("k").unwrap(), std::sync::Barrier::new(2));
     std::thread::scope(|scope| {
         scope.spawn(|| {
             lock.run(|guard| {
-                began.wait();
+                started.wait();
                 while guard.check().is_ok() {
                     std::thread::yield_now();
                 }
             })
         });
-        began.wait();
+        started.wait();
         client.close().unwrap();
-        assert!(over(&store).mutex("k").unwrap().try_lock().unwrap().is_some());
+        assert!(client_for(&store).mutex("k").unwrap().try_lock().unwrap().is_some());
     });
 }

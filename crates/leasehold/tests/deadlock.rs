@@ -1,4 +1,5 @@
-//! Waits inside holds: which of them are a deadlock, who learns of it, and who gives way.
+//! Deadlock detection for nested locks: which waits form a cycle, how the cycle is reported, and
+//! which waiter is chosen as the victim.
 
 use std::time::Duration;
 
@@ -11,282 +12,297 @@ use tokio::task::JoinHandle;
 
 use crate::errors::Log;
 
-/// Each waiter has looked several times after this.
+/// Long enough for every waiter to check for a deadlock several times.
 const LONG: Duration = Duration::from_mins(2);
 
-/// Programs of one store, under the clock of the test.
-fn programs<const N: usize>() -> [Client; N] {
+/// Creates clients of one store on a simulated clock. Their owners are `p0`, `p1` and so on.
+fn clients<const N: usize>() -> [Client; N] {
     clock::simulate();
     let store = Memory::new();
-    let client = |at| Client::builder().store(store.clone()).owner(&format!("p{at}")).build();
-    std::array::from_fn(|at| client(at).unwrap())
+    let client = |index| Client::builder().store(store.clone()).owner(&format!("p{index}")).build();
+    std::array::from_fn(|index| client(index).unwrap())
 }
 
-async fn pass(time: Duration) {
-    // sleep: the clock is paused, and the order of the waits is the subject.
+async fn advance_time(time: Duration) {
+    // sleep: the clock is simulated, and this fixes the order of the waits.
     tokio::time::sleep(time).await;
 }
 
-fn failing(client: &Client, key: &str) -> Lock {
+/// Returns a mutex that fails with a deadlock error if its waiter is chosen as the victim.
+fn detecting_mutex(client: &Client, key: &str) -> Lock {
     client.mutex(key).unwrap().fail_on_deadlock()
 }
 
-/// A task that takes `outer`, and asks for `inner` inside it after so many seconds.
-fn nested(outer: Lock, seconds: u64, inner: Lock) -> JoinHandle<Result<()>> {
+/// Spawns a task that acquires `outer`, sleeps for `seconds`, and then waits for `inner`.
+fn spawn_nested(outer: Lock, seconds: u64, inner: Lock) -> JoinHandle<Result<()>> {
     tokio::spawn(async move {
         let guard = outer.lock().await?;
-        pass(Duration::from_secs(seconds)).await;
+        advance_time(Duration::from_secs(seconds)).await;
         inside([&guard], inner.lock()).await.map(drop)
     })
 }
 
-/// Which of the tasks gave way. The others must succeed.
-async fn gave_way(tasks: impl IntoIterator<Item = JoinHandle<Result<()>>>) -> Vec<bool> {
-    let ended = tokio::time::timeout(LONG, join_all(tasks)).await.expect("it goes on");
+/// Returns whether each task failed with a deadlock error. All other tasks must succeed.
+async fn victims(tasks: impl IntoIterator<Item = JoinHandle<Result<()>>>) -> Vec<bool> {
+    let results =
+        tokio::time::timeout(LONG, join_all(tasks)).await.expect("the deadlock was not resolved");
     let failed = |outcome: Result<()>| {
         outcome.inspect_err(|error| assert_eq!(error.kind(), ErrorKind::Deadlock)).is_err()
     };
-    ended.into_iter().map(|task| failed(task.unwrap())).collect()
+    results.into_iter().map(|task| failed(task.unwrap())).collect()
 }
 
+/// Returns the keys of each deadlock cycle in the store.
 async fn deadlocks(client: &Client) -> Vec<Vec<String>> {
     let graph = WaitGraph::read(client.store().as_ref(), "", LONG).await.unwrap();
     let keys = |why: leasehold::Why| why.links.iter().map(|link| link.key.to_string()).collect();
-    let mut all: Vec<Vec<String>> = graph.deadlocks().into_iter().map(keys).collect();
-    all.sort();
-    all
+    let mut cycles: Vec<Vec<String>> = graph.deadlocks().into_iter().map(keys).collect();
+    cycles.sort();
+    cycles
 }
 
-/// Fails if a task ends, or if the store shows a deadlock.
-async fn all_is_well(client: &Client, tasks: &[&JoinHandle<Result<()>>]) {
-    pass(LONG).await;
-    assert!(tasks.iter().all(|task| !task.is_finished()), "a wait has ended");
+/// Asserts that the tasks keep waiting and that the store reports no deadlock.
+async fn assert_no_deadlock(client: &Client, tasks: &[&JoinHandle<Result<()>>]) {
+    advance_time(LONG).await;
+    assert!(tasks.iter().all(|task| !task.is_finished()), "a task stopped waiting");
     assert_eq!(deadlocks(client).await, [[""; 0]; 0]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_circle_of_scopes_is_seen_logged_and_goes_on() {
+async fn a_deadlock_is_reported_but_not_broken_by_default() {
     let log = Log::default();
     let writer = log.clone();
     let subscriber = tracing_subscriber::fmt().with_writer(move || writer.clone()).finish();
-    // With one subscriber alone, the thread of another test may switch the warning off.
+    // With a single subscriber, another test's thread could disable the warning globally.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
-    let _follows = tracing::subscriber::set_default(subscriber);
-    let [one, other] = programs();
+    let _subscriber = tracing::subscriber::set_default(subscriber);
+    let [one, other] = clients();
     let note = "n".repeat(Note::MAX_BYTES);
-    let cross = async |client: &Client, outer: &str, seconds, inner: &str| {
+    let lock_both = async |client: &Client, outer: &str, seconds, inner: &str| {
         let [outer, inner] =
             [outer, inner].map(|key| client.mutex(key).unwrap().note(&note).unwrap());
         let work = async |_: &Guard| {
-            pass(Duration::from_secs(seconds)).await;
+            advance_time(Duration::from_secs(seconds)).await;
             inner.lock().await
         };
         outer.run(work).await.map(drop)
     };
-    let looking = async {
-        pass(LONG).await;
+    let inspect = async {
+        advance_time(LONG).await;
         let why = one.why("x", "").await.unwrap();
         assert!(why.deadlock().iter().map(|link| link.key.as_str()).eq(["x", "y"]));
-        let closing = why.last_of_deadlock().unwrap();
-        assert_eq!((closing.owner.as_str(), closing.note.as_str()), ("p1", note.as_str()));
+        let last_waiter = why.last_of_deadlock().unwrap();
+        assert_eq!((last_waiter.owner.as_str(), last_waiter.note.as_str()), ("p1", note.as_str()));
     };
     tokio::select! {
-        ended = cross(&one, "x", 1, "y") => panic!("{ended:?}"),
-        ended = cross(&other, "y", 2, "x") => panic!("{ended:?}"),
-        () = looking => {}
+        result = lock_both(&one, "x", 1, "y") => panic!("{result:?}"),
+        result = lock_both(&other, "y", 2, "x") => panic!("{result:?}"),
+        () = inspect => {}
     }
     let warning = r#"part of a deadlock: "x" is held by p0, and "y" is held by p1"#;
-    assert_eq!(log.text().matches(warning).count(), 2, "once for each: {}", log.text());
-    pass(LONG).await;
-    assert_eq!(one.store().keys("").await.unwrap(), [], "a notice is left");
+    assert_eq!(log.text().matches(warning).count(), 2, "one warning per waiter: {}", log.text());
+    advance_time(LONG).await;
+    assert_eq!(one.store().keys("").await.unwrap(), [], "a wait notice was left behind");
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_wait_of_each_circle_gives_way() {
-    let [p, q, r] = programs();
+async fn each_cycle_has_exactly_one_victim() {
+    let [p, q, r] = clients();
     let ring = |keys: [&str; 3]| {
-        let next = |(at, client): (usize, &Client)| {
-            nested(failing(client, keys[at]), 1, failing(client, keys[(at + 1) % 3]))
+        let next = |(index, client): (usize, &Client)| {
+            spawn_nested(
+                detecting_mutex(client, keys[index]),
+                1,
+                detecting_mutex(client, keys[(index + 1) % 3]),
+            )
         };
         [&p, &q, &r].into_iter().enumerate().map(next).collect::<Vec<_>>()
     };
-    let behind = nested(failing(&p, "behind"), 1, failing(&p, "a"));
+    let outside_cycle = spawn_nested(detecting_mutex(&p, "behind"), 1, detecting_mutex(&p, "a"));
     let (first, second) = (ring(["a", "b", "c"]), ring(["d", "e", "f"]));
-    pass(Duration::from_millis(1_200)).await;
+    advance_time(Duration::from_millis(1_200)).await;
     assert_eq!(deadlocks(&p).await, [["a", "b", "c"], ["d", "e", "f"]]);
-    for circle in [first, second] {
-        assert_eq!(gave_way(circle).await.iter().filter(|failed| **failed).count(), 1);
+    for cycle in [first, second] {
+        assert_eq!(victims(cycle).await.iter().filter(|failed| **failed).count(), 1);
     }
-    assert_eq!(gave_way([behind]).await, [false]);
+    assert_eq!(victims([outside_cycle]).await, [false]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_a_wait_that_allows_it_gives_way() {
-    let [one, other] = programs();
-    let early = nested(failing(&one, "x"), 1, failing(&one, "y"));
-    let closing = nested(failing(&other, "y"), 20, other.mutex("x").unwrap());
-    assert_eq!(gave_way([early, closing]).await, [true, false]);
+async fn only_a_fail_on_deadlock_waiter_can_be_the_victim() {
+    let [one, other] = clients();
+    let early = spawn_nested(detecting_mutex(&one, "x"), 1, detecting_mutex(&one, "y"));
+    let late = spawn_nested(detecting_mutex(&other, "y"), 20, other.mutex("x").unwrap());
+    assert_eq!(victims([early, late]).await, [true, false]);
 }
 
-/// Each reader waits for the writer, and the writer for both. Its error is enough, although its
-/// wait is the oldest.
+/// Each reader waits for the writer, which waits for both readers. Failing the writer resolves both
+/// cycles, so it is the victim even though it has waited longest.
 #[tokio::test(start_paused = true)]
-async fn the_wait_that_frees_the_most_gives_way() {
-    let [hub, one, other] = programs();
+async fn the_victim_is_the_waiter_that_unblocks_the_most() {
+    let [hub, one, other] = clients();
     let shared = |client: &Client| client.rwlock("shared").unwrap();
-    let reader =
-        |client: &Client| nested(shared(client).reader().clone(), 2, failing(client, "hub"));
-    let writer = nested(failing(&hub, "hub"), 1, shared(&hub).writer().clone().fail_on_deadlock());
-    assert_eq!(gave_way([writer, reader(&one), reader(&other)]).await, [true, false, false]);
+    let reader = |client: &Client| {
+        spawn_nested(shared(client).reader().clone(), 2, detecting_mutex(client, "hub"))
+    };
+    let writer = spawn_nested(
+        detecting_mutex(&hub, "hub"),
+        1,
+        shared(&hub).writer().clone().fail_on_deadlock(),
+    );
+    assert_eq!(victims([writer, reader(&one), reader(&other)]).await, [true, false, false]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn unrelated_tasks_of_a_process_are_no_deadlock() {
-    let [one, other] = programs();
-    let _held = [failing(&one, "x").lock().await, failing(&other, "y").lock().await];
-    let waits = nested(failing(&one, "p"), 1, failing(&one, "y"));
-    let crosses = nested(failing(&other, "q"), 1, failing(&other, "x"));
-    all_is_well(&one, &[&waits, &crosses]).await;
+async fn unrelated_tasks_in_one_process_are_not_a_deadlock() {
+    let [one, other] = clients();
+    let _held =
+        [detecting_mutex(&one, "x").lock().await, detecting_mutex(&other, "y").lock().await];
+    let waiting = spawn_nested(detecting_mutex(&one, "p"), 1, detecting_mutex(&one, "y"));
+    let opposite = spawn_nested(detecting_mutex(&other, "q"), 1, detecting_mutex(&other, "x"));
+    assert_no_deadlock(&one, &[&waiting, &opposite]).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_task_that_a_scope_spawns_is_not_inside_it() {
-    let [one, other] = programs();
-    let crosses = nested(failing(&other, "y"), 1, failing(&other, "x"));
-    let (x, y) = (failing(&one, "x"), failing(&one, "y"));
+async fn a_spawned_task_does_not_inherit_the_outer_hold() {
+    let [one, other] = clients();
+    let opposite = spawn_nested(detecting_mutex(&other, "y"), 1, detecting_mutex(&other, "x"));
+    let (x, y) = (detecting_mutex(&one, "x"), detecting_mutex(&one, "y"));
     let work = async |_: &Guard| {
-        let spawned = nested(failing(&one, "p"), 1, y);
-        all_is_well(&one, &[&spawned, &crosses]).await;
+        let spawned = spawn_nested(detecting_mutex(&one, "p"), 1, y);
+        assert_no_deadlock(&one, &[&spawned, &opposite]).await;
     };
     x.run(work).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_later_holder_is_not_taken_for_the_named_one() {
-    let [one, other] = programs();
-    let first = failing(&one, "x").lock().await.unwrap();
-    let names = [OuterHold::from(&first), OuterHold::new(first.key().clone(), first.fence())];
-    // The next task of the client gets the same claim.
-    let (x, y) = (failing(&one, "x"), failing(&one, "y"));
+async fn a_later_holder_is_not_mistaken_for_the_outer_hold() {
+    let [one, other] = clients();
+    let first = detecting_mutex(&one, "x").lock().await.unwrap();
+    let outer_holds = [OuterHold::from(&first), OuterHold::new(first.key().clone(), first.fence())];
+    // The lock is handed to the client's next task, which reuses the same claim.
+    let (x, y) = (detecting_mutex(&one, "x"), detecting_mutex(&one, "y"));
     let mut next = Box::pin(x.lock());
     assert!(futures::poll!(&mut next).is_pending());
     drop(first);
-    let passed = next.await.unwrap();
-    let crosses = nested(failing(&other, "y"), 1, failing(&other, "x"));
-    pass(Duration::from_secs(2)).await;
-    let wait = |name: &OuterHold| {
+    let handed_over = next.await.unwrap();
+    let opposite = spawn_nested(detecting_mutex(&other, "y"), 1, detecting_mutex(&other, "x"));
+    advance_time(Duration::from_secs(2)).await;
+    let wait = |outer: &OuterHold| {
         let y = y.clone();
-        tokio::spawn(inside([name.clone()], async move { y.lock().await.map(drop) }))
+        tokio::spawn(inside([outer.clone()], async move { y.lock().await.map(drop) }))
     };
-    let stale = wait(&names[0]);
-    all_is_well(&one, &[&stale, &crosses]).await;
-    crosses.abort();
-    drop(passed);
-    assert_eq!(gave_way([stale]).await, [false]);
+    let stale = wait(&outer_holds[0]);
+    assert_no_deadlock(&one, &[&stale, &opposite]).await;
+    opposite.abort();
+    drop(handed_over);
+    assert_eq!(victims([stale]).await, [false]);
 
     let _later = x.lock().await.unwrap();
-    let crosses = nested(failing(&other, "y"), 1, failing(&other, "x"));
-    pass(Duration::from_secs(2)).await;
-    all_is_well(&one, &[&wait(&names[1]), &crosses]).await;
+    let opposite = spawn_nested(detecting_mutex(&other, "y"), 1, detecting_mutex(&other, "x"));
+    advance_time(Duration::from_secs(2)).await;
+    assert_no_deadlock(&one, &[&wait(&outer_holds[1]), &opposite]).await;
 }
 
-/// The store knows neither the fence of the outer hold nor the claim of the inner wait.
+/// The store has neither the outer hold's fencing token nor the inner wait's claim, because both
+/// only exist in the client.
 #[tokio::test(start_paused = true)]
-async fn a_passed_hold_and_a_wait_in_the_queue_count() {
-    let [one, other] = programs();
-    let crosses = nested(failing(&other, "y"), 3, other.mutex("x").unwrap());
-    let first = failing(&one, "x").lock().await.unwrap();
-    let passed = nested(failing(&one, "x"), 2, failing(&one, "y"));
+async fn detection_covers_local_handovers_and_local_queues() {
+    let [one, other] = clients();
+    let opposite = spawn_nested(detecting_mutex(&other, "y"), 3, other.mutex("x").unwrap());
+    let first = detecting_mutex(&one, "x").lock().await.unwrap();
+    let handed_over = spawn_nested(detecting_mutex(&one, "x"), 2, detecting_mutex(&one, "y"));
     tokio::task::yield_now().await;
     let fence = first.fence();
     drop(first);
-    let stands_in_line = nested(failing(&one, "p"), 1, failing(&one, "y"));
-    pass(Duration::from_secs(1)).await;
-    let line = one.store().inspect(failing(&one, "x").key()).await.unwrap();
-    assert_eq!(line.holders[0].fence, Some(fence), "the hold was not passed on");
-    assert_eq!(gave_way([passed, stands_in_line, crosses]).await, [true, false, false]);
+    let queued = spawn_nested(detecting_mutex(&one, "p"), 1, detecting_mutex(&one, "y"));
+    advance_time(Duration::from_secs(1)).await;
+    let line = one.store().inspect(detecting_mutex(&one, "x").key()).await.unwrap();
+    assert_eq!(line.holders[0].fence, Some(fence), "the hold should be handed over locally");
+    assert_eq!(victims([handed_over, queued, opposite]).await, [true, false, false]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_semaphore_counts_only_if_all_its_holders_are_stuck() {
-    let [client] = programs();
+async fn a_semaphore_deadlocks_only_if_all_holders_are_blocked() {
+    let [client] = clients();
     let slot = || client.semaphore("pool", 3).unwrap().units(1).unwrap().fail_on_deadlock();
-    let works = slot().lock().await.unwrap();
-    let (one, other) = (nested(slot(), 1, slot()), nested(slot(), 1, slot()));
-    all_is_well(&client, &[&one, &other]).await;
+    let active = slot().lock().await.unwrap();
+    let (one, other) = (spawn_nested(slot(), 1, slot()), spawn_nested(slot(), 1, slot()));
+    assert_no_deadlock(&client, &[&one, &other]).await;
     let inner = slot();
-    let last = tokio::spawn(async move { inside([&works], inner.lock()).await.map(drop) });
-    assert_eq!(gave_way([one, other, last]).await.iter().filter(|failed| **failed).count(), 1);
+    let last = tokio::spawn(async move { inside([&active], inner.lock()).await.map(drop) });
+    assert_eq!(victims([one, other, last]).await.iter().filter(|failed| **failed).count(), 1);
 }
 
 #[tokio::test(start_paused = true)]
-async fn lock_all_names_the_keys_that_it_keeps() {
-    let [one, other] = programs();
+async fn detection_covers_the_keys_that_lock_all_holds() {
+    let [one, other] = clients();
     let [x, y] = ["x", "y"].map(|key| other.mutex(key).unwrap());
     let mut busy = y.lock().await.unwrap();
-    let locks = ["y", "x"].map(|key| failing(&one, key));
+    let locks = ["y", "x"].map(|key| detecting_mutex(&one, key));
     let all = tokio::spawn(async move { one.lock_all(locks).await.map(drop) });
-    // The call is passed over until it keeps x while it waits for y.
+    // Starve `lock_all` until it resorts to holding x while it waits for y.
     for next in [&x, &y, &x, &y] {
-        pass(Duration::from_secs(5)).await;
+        advance_time(Duration::from_secs(5)).await;
         drop(std::mem::replace(&mut busy, next.lock().await.unwrap()));
     }
-    pass(Duration::from_secs(5)).await;
-    let crosses = tokio::spawn(async move { inside([&busy], x.lock()).await.map(drop) });
-    assert_eq!(gave_way([all, crosses]).await, [true, false]);
+    advance_time(Duration::from_secs(5)).await;
+    let opposite = tokio::spawn(async move { inside([&busy], x.lock()).await.map(drop) });
+    assert_eq!(victims([all, opposite]).await, [true, false]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_circle_that_has_ended_since_it_was_read_is_none() {
-    let [one, other] = programs();
-    let waits = nested(failing(&one, "x"), 1, one.mutex("y").unwrap());
-    let _crosses = nested(failing(&other, "y"), 1, other.mutex("x").unwrap());
-    pass(LONG).await;
-    let (store, y) = (one.store().as_ref(), failing(&one, "y"));
+async fn a_cycle_that_no_longer_exists_is_not_reported() {
+    let [one, other] = clients();
+    let waiting = spawn_nested(detecting_mutex(&one, "x"), 1, one.mutex("y").unwrap());
+    let _opposite = spawn_nested(detecting_mutex(&other, "y"), 1, other.mutex("x").unwrap());
+    advance_time(LONG).await;
+    let (store, y) = (one.store().as_ref(), detecting_mutex(&one, "y"));
     let old = WaitGraph::read(store, "", LONG).await.unwrap();
     assert_eq!(old.why(y.key()).deadlock().len(), 2);
-    let x = failing(&one, "x");
+    let x = detecting_mutex(&one, "x");
     let waiter = old.lines[x.key()].waiters[0].claim.unwrap();
     assert!(store.revoke(x.key(), &waiter).await.unwrap());
     assert_eq!(old.why_now(store, y.key()).await.unwrap().deadlock(), []);
-    waits.abort();
+    waiting.abort();
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_old_graph_names_the_waiter_that_came_last() {
-    let [one, other] = programs();
-    let _waits = nested(failing(&one, "x"), 1, one.mutex("y").unwrap());
-    let _crosses = nested(failing(&other, "y"), 2, other.mutex("x").unwrap());
-    pass(LONG).await;
+async fn a_stale_graph_still_identifies_the_last_waiter() {
+    let [one, other] = clients();
+    let _waiting = spawn_nested(detecting_mutex(&one, "x"), 1, one.mutex("y").unwrap());
+    let _opposite = spawn_nested(detecting_mutex(&other, "y"), 2, other.mutex("x").unwrap());
+    advance_time(LONG).await;
     let store = one.store().as_ref();
     let old = WaitGraph::read(store, "", LONG).await.unwrap();
-    pass(Duration::from_secs(5)).await;
+    advance_time(Duration::from_secs(5)).await;
     for key in ["x", "y"] {
-        let why = old.clone().why_now(store, failing(&one, key).key()).await.unwrap();
-        assert_eq!(why.last_of_deadlock().unwrap().owner.as_str(), "p1", "asked for {key}");
+        let why = old.clone().why_now(store, detecting_mutex(&one, key).key()).await.unwrap();
+        assert_eq!(why.last_of_deadlock().unwrap().owner.as_str(), "p1", "starting from {key}");
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_short_wait_posts_no_notice() {
-    let [one, other] = programs();
-    let held = failing(&other, "y").lock().await.unwrap();
-    let waits = nested(failing(&one, "x"), 0, failing(&one, "y"));
+async fn a_short_wait_does_not_publish_a_notice() {
+    let [one, other] = clients();
+    let held = detecting_mutex(&other, "y").lock().await.unwrap();
+    let waiting = spawn_nested(detecting_mutex(&one, "x"), 0, detecting_mutex(&one, "y"));
     let notices = async || one.store().keys("leasehold:").await.unwrap().len();
-    pass(Duration::from_millis(90)).await;
+    advance_time(Duration::from_millis(90)).await;
     assert_eq!(notices().await, 0);
-    pass(Duration::from_millis(20)).await;
+    advance_time(Duration::from_millis(20)).await;
     assert_eq!(notices().await, 1);
     drop(held);
-    assert_eq!(gave_way([waits]).await, [false]);
+    assert_eq!(victims([waiting]).await, [false]);
 }
 
 #[test]
-fn one_of_two_threads_gives_way() {
-    let (client, met) = (blocking::Client::open("memory:").unwrap(), std::sync::Barrier::new(2));
+fn one_of_two_deadlocked_threads_is_the_victim() {
+    let (client, barrier) =
+        (blocking::Client::open("memory:").unwrap(), std::sync::Barrier::new(2));
     let [x, y] = ["x", "y"].map(|key| client.mutex(key).unwrap().fail_on_deadlock());
     let inner = |lock: &blocking::Lock| {
-        met.wait();
+        barrier.wait();
         lock.lock().err().map(|error| error.kind())
     };
     let kinds = std::thread::scope(|threads| {

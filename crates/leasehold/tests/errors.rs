@@ -1,4 +1,4 @@
-//! Errors are sentences, and show no part of a password, however the URL is written.
+//! Error messages are readable and never leak part of a password, however the URL is written.
 
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -9,7 +9,8 @@ use leasehold::{Away, Client, Error, ErrorKind, Key, Properties, Property, Sched
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use proptest::prelude::*;
 
-/// URLs with a place for the password. Some are wrong elsewhere, because errors show most.
+/// URL templates with `{}` for the password. Some are deliberately invalid, because error messages
+/// are the most likely place for a leak.
 const URLS: &[&str] = &[
     "redis://default:{}@h/2",
     "redis://:{}@h:7000?timeout=1s",
@@ -40,7 +41,7 @@ const URLS: &[&str] = &[
     "dynamodb://u:{}@locks?endpoint=http://127.0.0.1:1",
     "shard:redis://u:{}@h,redis://u:{}@i?prefix=x",
     "shard:postgres://u:{}@h,redis://u:{}@i",
-    // Slips of the pen.
+    // Typos.
     "nosuch://u:{}@h",
     "redis:u:{}@h",
     "redis:/u:{}@h",
@@ -52,7 +53,7 @@ const URLS: &[&str] = &[
     " redis://u:{}@h",
 ];
 
-/// Nobody listens on these ports.
+/// Nothing listens on these ports.
 const UNREACHABLE: &[&str] = &[
     "redis://u:{}@127.0.0.1:1/2?timeout=100ms",
     "redis+sentinel://u:{}@127.0.0.1:1/group?timeout=100ms",
@@ -67,27 +68,27 @@ const UNREACHABLE: &[&str] = &[
     "mongodb://u:{}@127.0.0.1:1/db?timeout=100ms",
 ];
 
-/// Every delimiter of a URL, digits that pass for a port, other scripts, and ends of lines. Letters
-/// of messages are left out: a password of them could be in a message by chance.
-const LETTERS: &str = "/?#@:%&=+,;[]\\'\"<>{}!$*|~^ \n\r\t148XZQJVWäß€Ω漢🔑";
+/// All URL delimiters, digits that look like a port, non-ASCII characters and line breaks. Letters
+/// that are common in error messages are omitted, because they could match by chance.
+const ALPHABET: &str = "/?#@:%&=+,;[]\\'\"<>{}!$*|~^ \n\r\t148XZQJVWäß€Ω漢🔑";
 
 fn password() -> impl Strategy<Value = String> {
-    let letters: Vec<char> = LETTERS.chars().collect();
-    prop::collection::vec(prop::sample::select(letters), 4..24).prop_map(String::from_iter)
+    let chars: Vec<char> = ALPHABET.chars().collect();
+    prop::collection::vec(prop::sample::select(chars), 4..24).prop_map(String::from_iter)
 }
 
-/// The password as it is, and as a URL should have it.
-fn written(password: &str) -> [String; 2] {
+/// Returns the password in its raw and percent-encoded forms.
+fn encodings(password: &str) -> [String; 2] {
     [password.to_owned(), utf8_percent_encode(password, NON_ALPHANUMERIC).to_string()]
 }
 
-/// Four characters in a row of the password that `text` shows, as they are or escaped. Signs alone
-/// do not count: the text has `",` and a new line by itself.
-fn shown(text: &str, password: &str) -> Option<String> {
-    let letters: Vec<char> = password.chars().collect();
-    let telling =
+/// Returns any four consecutive characters of the password that appear in `text`, raw or escaped.
+/// Fragments that are mostly punctuation are ignored, because messages contain those anyway.
+fn leaked_fragment(text: &str, password: &str) -> Option<String> {
+    let chars: Vec<char> = password.chars().collect();
+    let is_distinctive =
         |part: &&[char]| part.iter().filter(|letter| letter.is_alphanumeric()).count() > 1;
-    letters.windows(4).filter(telling).map(String::from_iter).find(|part| {
+    chars.windows(4).filter(is_distinctive).map(String::from_iter).find(|part| {
         let encoded = utf8_percent_encode(part, NON_ALPHANUMERIC).to_string();
         [part.clone(), part.escape_debug().to_string(), encoded]
             .iter()
@@ -95,8 +96,8 @@ fn shown(text: &str, password: &str) -> Option<String> {
     })
 }
 
-/// All that can be printed of an error.
-fn everything(error: &Error) -> String {
+/// Formats an error and its sources in every available way.
+fn all_formats(error: &Error) -> String {
     let mut text = format!("{error}\n{error:?}\n{error:#?}");
     let mut source = std::error::Error::source(error);
     while let Some(cause) = source {
@@ -110,20 +111,20 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
 
     #[test]
-    fn no_url_shows_a_part_of_its_password(password in password()) {
-        for text in written(&password) {
+    fn no_url_leaks_part_of_its_password(password in password()) {
+        for text in encodings(&password) {
             for url in URLS.iter().map(|url| url.replace("{}", &text)) {
-                let said = match connect(&url) {
+                let message = match connect(&url) {
                     Ok(store) => format!("{store} {store:?} {store:#?}"),
-                    Err(error) => everything(&error),
+                    Err(error) => all_formats(&error),
                 };
-                prop_assert_eq!(shown(&said, &password), None, "{} said {}", url, said);
+                prop_assert_eq!(leaked_fragment(&message, &password), None, "{}: {}", url, message);
             }
         }
     }
 }
 
-/// Keeps what is logged.
+/// Captures log output.
 #[derive(Clone, Default)]
 pub(crate) struct Log(Arc<Mutex<Vec<u8>>>);
 
@@ -145,7 +146,7 @@ impl io::Write for Log {
 }
 
 #[tokio::test]
-async fn what_cannot_be_reached_logs_no_password() {
+async fn connection_failures_do_not_leak_the_password() {
     let log = Log::default();
     let writer = log.clone();
     let _guard = tracing::subscriber::set_default(
@@ -155,112 +156,114 @@ async fn what_cannot_be_reached_logs_no_password() {
             .finish(),
     );
     for password in ["148/XZQJ", "XZ?QJ148", "VWXZ#14@8", "XZQJVW148", "Ω漢🔑\nXZ1"] {
-        for text in written(password) {
+        for text in encodings(password) {
             for url in UNREACHABLE {
                 let url = url.replace("{}", &text);
                 let Ok(store) = connect(&url) else { continue };
                 let error = store.inspect(&Key::new("k").unwrap()).await.unwrap_err();
-                let said = everything(&error);
-                assert_eq!(shown(&said, password), None, "{url} said {said}");
+                let message = all_formats(&error);
+                assert_eq!(leaked_fragment(&message, password), None, "{url}: {message}");
             }
         }
         let logged = log.text();
-        assert_eq!(shown(&logged, password), None, "{logged}");
+        assert_eq!(leaked_fragment(&logged, password), None, "{logged}");
     }
     assert!(!log.text().is_empty(), "nothing was logged, so nothing was tested");
 }
 
-/// etcd's error was: `code: 'The service is currently unavailable', message: "tcp connect error",
-/// source: tonic::transport::Error(…)`.
+/// Errors must not contain a driver's debug output, such as `code: 'The service is currently
+/// unavailable', message: "tcp connect error", source: tonic::transport::Error(…)`.
 #[tokio::test]
-async fn what_cannot_be_reached_is_said_in_a_sentence() {
+async fn connection_errors_are_readable_sentences() {
     for url in UNREACHABLE {
-        // On a busy machine, a short time ends before the refusal is read.
+        // On a busy machine, a short timeout could expire before the connection is refused.
         let url = url.replace("timeout=100ms", "timeout=3s");
         let store = connect(&url.replace("{}", "p")).unwrap();
         let error = store.inspect(&Key::new("k").unwrap()).await.unwrap_err();
-        let said = format!("{error:?}");
-        assert!(said.contains("Connection refused"), "{said}");
+        let message = format!("{error:?}");
+        assert!(message.contains("Connection refused"), "{message}");
         for dump in ["source:", "code:", "message:", "Error(", "Some(", " { ", "::"] {
-            assert!(!said.contains(dump), "{dump} in {said}");
+            assert!(!message.contains(dump), "{dump} in {message}");
         }
     }
 }
 
-/// The option has to be in the URL of all clients, so a demand cannot add it.
+/// Every client needs the `quarantine` option in its URL, so `demand` cannot add it implicitly.
 #[test]
-fn a_refused_demand_says_what_the_url_lacks() {
-    let refusal = |url: &str, seconds, demand: Properties| {
+fn an_unmet_demand_suggests_the_missing_url_option() {
+    let build_error = |url: &str, seconds, demand: Properties| {
         let client = Client::builder().url(url).ttl(Duration::from_secs(seconds)).demand(demand);
         client.build().unwrap_err().to_string()
     };
     let survives = Properties::from(Property::SurvivesCrash);
-    for (url, ttl, lacks) in [
+    for (url, ttl, suggestion) in [
         ("redis://h", 5, "`?quarantine=30s`"),
         ("redis+sentinel://h/group?timeout=1s", 90, "`&quarantine=90s`"),
         ("shard:redis://a,redis://b", 5, "`?quarantine=30s`"),
     ] {
-        let said = refusal(url, ttl, survives);
-        assert!(said.contains(lacks), "{said}");
-        // With the option, other libraries are not excluded.
-        let said = refusal(url, ttl, survives | Property::ForeignClients);
-        assert!(!said.contains("quarantine="), "{said}");
+        let message = build_error(url, ttl, survives);
+        assert!(message.contains(suggestion), "{message}");
+        // The option is incompatible with `ForeignClients`, so it must not be suggested.
+        let message = build_error(url, ttl, survives | Property::ForeignClients);
+        assert!(!message.contains("quarantine="), "{message}");
     }
     for url in ["redis+cluster://h", "redlock://a,b,c", "memory:"] {
-        let said = refusal(url, 5, survives);
-        assert!(!said.contains("quarantine="), "{said}");
+        let message = build_error(url, 5, survives);
+        assert!(!message.contains("quarantine="), "{message}");
     }
 }
 
-/// No process puts a detached hold back after a crash of Redis, or frees it by its end. Once, such
-/// a client was accepted.
+/// A detached hold has no process that could restore it after a Redis crash, or free it by exiting.
 #[test]
-fn a_promise_that_needs_a_process_is_none_for_detached_holds() {
+fn process_based_guarantees_exclude_detached_holds() {
     let client = |url: &str, demand: Property, detached| {
         Client::builder().url(url).demand(demand).detached(detached).build()
     };
     let file = "sqlite:/nowhere/locks.db";
     let (survives, frees) = (Property::SurvivesCrash, Property::FreesAtOnce);
-    let keep_it = "survives-crash (SQLite, PostgreSQL, etcd, ZooKeeper";
-    for (url, demand, others) in [
-        ("redis://h?quarantine=30s", survives, keep_it),
-        ("shard:redis://a?quarantine=30s,redis://b?quarantine=30s", survives, keep_it),
+    let durable_stores = "survives-crash (SQLite, PostgreSQL, etcd, ZooKeeper";
+    for (url, demand, alternatives) in [
+        ("redis://h?quarantine=30s", survives, durable_stores),
+        ("shard:redis://a?quarantine=30s,redis://b?quarantine=30s", survives, durable_stores),
         (file, frees, "frees-at-once (no store"),
     ] {
-        client(url, demand, false).expect("the process lives");
-        let error = client(url, demand, true).expect_err("the process may have ended");
+        client(url, demand, false).expect("an attached client should be accepted");
+        let error = client(url, demand, true).expect_err("a detached client should fail");
         assert_eq!(error.kind(), ErrorKind::Unsupported, "{error}");
-        let said = error.to_string();
-        assert!(said.contains(others) && said.contains("not for detached holds"), "{said}");
+        let message = error.to_string();
+        assert!(
+            message.contains(alternatives) && message.contains("not for detached holds"),
+            "{message}"
+        );
     }
-    let said = client("redis://h", survives, true).unwrap_err().to_string();
-    assert!(!said.contains("quarantine="), "it would not help: {said}");
+    let message = client("redis://h", survives, true).unwrap_err().to_string();
+    assert!(!message.contains("quarantine="), "quarantine would not help: {message}");
     for url in [file, "postgres://h", "etcd://h", "zookeeper://h"] {
-        client(url, survives, true).expect("it has detached holds on the disk");
+        client(url, survives, true).expect("this store persists detached holds");
     }
 }
 
-/// With the option `quarantine`, a crash of Redis gives no lock to two clients, but may forget that
-/// a job ran. Once, the job then ran twice although the client had demanded `survives-crash`.
+/// With `quarantine`, a Redis crash never grants a lock twice, but it can lose a job's record. The
+/// job would then run twice even though the client demanded `survives-crash`.
 #[test]
-fn a_demand_counts_for_the_records_of_jobs_and_limiters() {
+fn a_demand_also_applies_to_job_and_limiter_records() {
     let client = |url| Client::builder().url(url).demand(Property::SurvivesCrash).build().unwrap();
     let job = |client: &Client| client.job("k", Schedule::version("1").unwrap());
     let limiter = |client: &Client| client.limiter("k", "1/s", Away::Closed);
     let redis = client("redis://h?quarantine=30s");
-    redis.election("k").expect("its leader puts the hold back");
+    redis.election("k").expect("a leader restores its hold after a crash");
     for error in [job(&redis).unwrap_err(), limiter(&redis).unwrap_err()] {
         assert_eq!(error.kind(), ErrorKind::Unsupported, "{error}");
         assert!(error.to_string().contains("survives-crash (SQLite, "), "{error}");
     }
     let postgres = client("postgres://h");
-    job(&postgres).expect("its records are on the disk");
-    limiter(&postgres).expect("its records are on the disk");
+    job(&postgres).expect("PostgreSQL persists its records");
+    limiter(&postgres).expect("PostgreSQL persists its records");
 }
 
-/// A program may log a guard or a client, and such a line has to stay readable.
+/// Applications may log a guard or a client, so the output must stay short and readable.
 #[tokio::test]
-async fn the_debug_texts_name_the_store_the_key_and_the_fence() {
+async fn debug_output_shows_the_store_key_and_fencing_token() {
     let client = Client::open("memory:").unwrap();
     let name = String::from("jobs/42");
     let guard = client.mutex(&name).unwrap().lock().await.unwrap();
@@ -281,7 +284,7 @@ fn a_password_in_the_url_is_not_in_the_debug_output() {
 }
 
 #[test]
-fn a_password_is_not_taken_for_a_scheme() {
+fn a_password_is_not_mistaken_for_a_scheme() {
     let error = Client::open("hunter2@localhost:6379").unwrap_err();
     assert!(!format!("{error} {error:?}").contains("hunter2"), "{error}");
 }

@@ -1,4 +1,4 @@
-//! Texts that people and other programs write: reading them ends with a value or an error.
+//! Fuzz tests: parsing arbitrary input returns a value or an error, and never panics.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::json;
 
-/// Pieces of URLs, times and rates in any order.
+/// Generates random concatenations of URL, duration and rate fragments.
 fn text() -> impl Strategy<Value = String> {
     let pieces = vec![
         "redis://",
@@ -64,7 +64,7 @@ fn text() -> impl Strategy<Value = String> {
     proptest::collection::vec(select(pieces), 0..12).prop_map(|pieces| pieces.concat())
 }
 
-/// The record of a key as no client would write it: its numbers do not fit each other.
+/// Generates records with inconsistent fields, which no client would write.
 fn record() -> impl Strategy<Value = String> {
     let number = || select(vec![0, 1, 1000, 1_600_000_000_000, u64::MAX]);
     let small = || select(vec![0, 1, 3, u32::MAX]);
@@ -82,7 +82,7 @@ fn record() -> impl Strategy<Value = String> {
     let kind = select(kinds.to_vec());
     let numbers = (number(), number(), number(), number());
     let others = (small(), small(), text(), text(), any::<Option<bool>>(), any::<bool>());
-    (kind, numbers, others).prop_map(|(kind, (a, b, c, d), (few, more, period, owner, ok, rare))| {
+    (kind, numbers, others).prop_map(|(kind, (a, b, c, d), (few, more, period, owner, ok, flag))| {
         if kind == "limiter/1" {
             let rate = format!(r#"{{"leasehold":"{kind}","permits":{few},"period_ns":{a},"#);
             return format!(r#"{rate}"burst":{more},"at_us":{b},"owed_us":{c},"rest":{d}}}"#);
@@ -91,20 +91,20 @@ fn record() -> impl Strategy<Value = String> {
             let rate = format!(r#"{{"leasehold":"{kind}","permits":{few},"period_ns":{a},"#);
             return format!(r#"{rate}"at_us":{b},"counters":[{c},{more},{d},{few}]}}"#);
         }
-        let change = json!({"term": a, "owner": owner, "note": period, "resigned": rare});
+        let change = json!({"term": a, "owner": owner, "note": period, "resigned": flag});
         let record = json!({
             "leasehold": kind, "last": b, "changes": [change, change], "slots": few,
-            "period": period, "period_begins": rare.then_some(a), "owner": owner, "fence": b,
-            "started": c, "ended": ok.map(|_| d), "ok": ok, "interrupted": rare, "failures": few,
+            "period": period, "period_begins": flag.then_some(a), "owner": owner, "fence": b,
+            "started": c, "ended": ok.map(|_| d), "ok": ok, "interrupted": flag, "failures": few,
             "deaths": more, "next": a, "done": [owner], "tried": [[period, more]],
             "holds": a, "held_ms": b, "lengths": [c, d], "delays": [a, b, c], "losses": c,
-            "recoveries": d, "ttl_ms": rare.then_some(c),
+            "recoveries": d, "ttl_ms": flag.then_some(c),
         });
         record.to_string()
     })
 }
 
-/// Uses a key that has this record in all ways that read it.
+/// Stores `text` as a key's record, and calls every API that reads it.
 async fn use_record(text: &str) -> leasehold::Result<()> {
     let store = Memory::new();
     for (key, text) in [
@@ -114,15 +114,20 @@ async fn use_record(text: &str) -> leasehold::Result<()> {
         ("leasehold:experiences", r#"{"leasehold":"experiences/1","keys":["k"]}"#),
     ] {
         let key = Key::new(key).expect("a key");
-        let record = Record::new(text.as_bytes(), Duration::from_hours(1)).expect("it is small");
+        let record =
+            Record::new(text.as_bytes(), Duration::from_hours(1)).expect("the record should fit");
         assert!(store.write(&key, Provided::Unchanged(None), &record).await?);
     }
     let client = Client::builder().store(store).build()?;
-    // A record that cannot be read must not hide the others.
+    // An unreadable record must not make a listing fail.
     client.jobs("").await?;
-    for (_, seen) in client.experiences("").await? {
-        let (least, present) = (Duration::ZERO, seen.ttl.unwrap_or_default());
-        let _ = (seen.advice(least, present), seen.choices(least, present, least), seen.max_hold());
+    for (_, experience) in client.experiences("").await? {
+        let (zero, current_ttl) = (Duration::ZERO, experience.ttl.unwrap_or_default());
+        let _ = (
+            experience.advice(zero, current_ttl),
+            experience.choices(zero, current_ttl, zero),
+            experience.max_hold(),
+        );
     }
     let _ = (client.slots("k")?.get().await, client.slots("k")?.try_acquire().await);
     let limiter = client.limiter("k", "5/s", Away::Closed)?;
@@ -149,7 +154,7 @@ proptest! {
     })]
 
     #[test]
-    fn any_text_can_be_read(text in text()) {
+    fn parsing_arbitrary_strings_never_panics(text in text()) {
         let _ = stores::connect(&text);
         let _ = stores::has_password(&text);
         let _ = duration::parse(&text);
@@ -163,9 +168,9 @@ proptest! {
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Everybody with access to the store can write a record.
+    /// Anyone with access to the store can write a record.
     #[test]
-    fn any_record_of_a_key_can_be_read(text in record()) {
+    fn reading_arbitrary_records_never_panics(text in record()) {
         let mut runtime = tokio::runtime::Builder::new_current_thread();
         let runtime = runtime.enable_all().start_paused(true).build().expect("a runtime");
         runtime.block_on(async {

@@ -100,7 +100,7 @@ async fn a_nested_missing_result_does_not_mean_done() {
 }
 
 #[test]
-fn an_error_type_that_maps_a_missing_result_is_covered() {
+fn a_nested_missing_result_is_hidden_from_custom_errors() {
     #[derive(Debug)]
     struct Acknowledge(bool);
 

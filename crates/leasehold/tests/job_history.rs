@@ -18,7 +18,7 @@ fn client(memory: &Memory, history: Option<bool>) -> Client {
     history.into_iter().fold(builder, leasehold::ClientBuilder::history).build().unwrap()
 }
 
-async fn turn(client: &Client, version: impl fmt::Display) -> Turn {
+async fn begin_run(client: &Client, version: impl fmt::Display) -> Turn {
     // sleep: on the simulated clock, this gives each run its own start time.
     tokio::time::sleep(Duration::from_millis(5)).await;
     let job = client.job("k", Schedule::version(&version.to_string()).unwrap()).unwrap();
@@ -31,7 +31,7 @@ async fn reasons(client: &Client) -> Vec<String> {
     runs.map(|run| run.failure_reason.unwrap_or_default()).collect()
 }
 
-/// Whether the job's history and the list of incidents claim to be complete.
+/// Returns whether the job's history and the incident list are reported as complete.
 async fn completeness(client: &Client) -> [bool; 2] {
     let incidents = client.incidents().await.unwrap().recent();
     [client.history("k").await.unwrap().is_complete, incidents.gaps().is_empty()]
@@ -42,9 +42,9 @@ async fn runs_are_recorded_by_default_and_locks_are_not() {
     clock::simulate();
     let memory = Memory::new();
     let app = client(&memory, None);
-    turn(&app, 1).await.fail_with("Error: redis://:pw@cache\nmore").await.unwrap();
-    turn(&app, 1).await.end(false, Some(3)).await.unwrap();
-    let last = turn(&app, 1).await;
+    begin_run(&app, 1).await.fail_with("Error: redis://:pw@cache\nmore").await.unwrap();
+    begin_run(&app, 1).await.end(false, Some(3)).await.unwrap();
+    let last = begin_run(&app, 1).await;
     last.set_failure_reason("only stored for a failure");
     last.succeed().await.unwrap();
     app.mutex("plain").unwrap().lock().await.unwrap().release().await.unwrap();
@@ -62,13 +62,13 @@ async fn runs_are_recorded_by_default_and_locks_are_not() {
 }
 
 #[test]
-fn a_process_that_exits_without_closing_leaves_its_run() {
+fn a_run_is_recorded_even_if_the_client_is_never_closed() {
     let memory = Memory::new();
     for version in 0..3 {
         let mut runtime = tokio::runtime::Builder::new_current_thread();
         runtime.enable_all().start_paused(true).build().unwrap().block_on(async {
             let app = client(&memory, None);
-            turn(&app, version).await.fail_with(&format!("error {version}")).await.unwrap();
+            begin_run(&app, version).await.fail_with(&format!("error {version}")).await.unwrap();
             std::mem::forget(app);
         });
     }
@@ -86,7 +86,7 @@ fn a_job_that_crashes_in_its_first_run_is_listed() {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = runtime.enable_all().start_paused(true).build().unwrap();
     // No background task runs after the work has started.
-    std::mem::forget(runtime.block_on(turn(&client(&memory, None), 1)));
+    std::mem::forget(runtime.block_on(begin_run(&client(&memory, None), 1)));
     leasehold::doc_test(async {
         assert_eq!(client(&memory, None).jobs("").await?.len(), 1);
         Ok(())
@@ -97,28 +97,28 @@ fn a_job_that_crashes_in_its_first_run_is_listed() {
 async fn unrecorded_runs_make_the_history_incomplete() {
     clock::simulate();
     let memory = Memory::new();
-    let (app, silent) = (client(&memory, None), client(&memory, Some(false)));
-    turn(&app, "first").await.succeed().await.unwrap();
-    turn(&silent, "second").await.fail_with("never recorded").await.unwrap();
-    assert_eq!(completeness(&silent).await, [true, true], "the job's record has its last run");
-    turn(&silent, "second").await.succeed().await.unwrap();
-    assert_eq!(reasons(&silent).await, ["", ""]);
-    assert_eq!(completeness(&silent).await, [false, false]);
+    let (app, no_history) = (client(&memory, None), client(&memory, Some(false)));
+    begin_run(&app, "first").await.succeed().await.unwrap();
+    begin_run(&no_history, "second").await.fail_with("never recorded").await.unwrap();
+    assert_eq!(completeness(&no_history).await, [true, true], "the job's record has its last run");
+    begin_run(&no_history, "second").await.succeed().await.unwrap();
+    assert_eq!(reasons(&no_history).await, ["", ""]);
+    assert_eq!(completeness(&no_history).await, [false, false]);
 
     // sleep: simulated time moves past the gap, which must outlive the runs around it.
     tokio::time::sleep(Duration::from_secs(1)).await;
-    let after_the_gap = silent.history("k").await.unwrap().now;
+    let after_the_gap = no_history.history("k").await.unwrap().now;
     for version in 0..60 {
-        turn(&app, version).await.succeed().await.unwrap();
-        assert_eq!(completeness(&silent).await, [false, false], "after {version}");
+        begin_run(&app, version).await.succeed().await.unwrap();
+        assert_eq!(completeness(&no_history).await, [false, false], "after {version}");
     }
-    assert_eq!(silent.incidents().await.unwrap().since(after_the_gap).gaps(), [""; 0]);
+    assert_eq!(no_history.incidents().await.unwrap().since(after_the_gap).gaps(), [""; 0]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn without_history_an_error_leaves_only_its_type() {
+async fn without_history_only_the_error_type_is_stored() {
     clock::simulate();
-    let silent = client(&Memory::new(), Some(false));
+    let no_history = client(&Memory::new(), Some(false));
     for (version, (reason, stored)) in [
         ("HTTPStatusError: 401 for token s3cret", "HTTPStatusError"),
         ("*url.Error: Get: s3cret", "*url.Error"),
@@ -129,13 +129,13 @@ async fn without_history_an_error_leaves_only_its_type() {
     .into_iter()
     .enumerate()
     {
-        turn(&silent, version).await.fail_with(reason).await.unwrap();
-        assert_eq!(reasons(&silent).await.pop().unwrap(), stored);
+        begin_run(&no_history, version).await.fail_with(reason).await.unwrap();
+        assert_eq!(reasons(&no_history).await.pop().unwrap(), stored);
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_reason_has_no_values_from_a_query() {
+async fn url_query_values_are_masked_in_reasons() {
     clock::simulate();
     let app = client(&Memory::new(), None);
     for (version, (reason, stored)) in [
@@ -153,13 +153,13 @@ async fn a_reason_has_no_values_from_a_query() {
     .into_iter()
     .enumerate()
     {
-        turn(&app, version).await.fail_with(reason).await.unwrap();
+        begin_run(&app, version).await.fail_with(reason).await.unwrap();
         assert_eq!(reasons(&app).await.pop().unwrap(), stored);
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_failed_migration_says_when_where_and_why() {
+async fn a_failed_migration_reports_its_time_host_and_reason() {
     clock::simulate();
     let app = client(&Memory::new(), None);
     let fails = async |_: &Turn| Err(Error::new(ErrorKind::Invalid, "alter", "no table"));
@@ -181,7 +181,8 @@ async fn a_failed_migration_says_when_where_and_why() {
     }
 }
 
-/// A store whose history records are out of reach. Without an error, their requests hang.
+/// A store whose history records are unavailable. Reading them fails with the given error kind, or
+/// hangs if there is none.
 #[derive(Debug)]
 struct NoHistory(Memory, Option<ErrorKind>);
 
@@ -246,22 +247,22 @@ impl fmt::Display for NoHistory {
     }
 }
 
-/// The times are simulated.
+/// The time limits are in simulated time.
 #[tokio::test(start_paused = true)]
-async fn an_unwritable_history_does_not_hold_up_jobs() {
+async fn an_unwritable_history_does_not_delay_jobs() {
     clock::simulate();
-    for (error, most) in
+    for (error, limit_ms) in
         [(Some(ErrorKind::Denied), 100), (Some(ErrorKind::Unavailable), 100), (None, 1100)]
     {
-        let (memory, began) = (Memory::new(), clock::now());
+        let (memory, start) = (Memory::new(), clock::now());
         let app = Client::builder().store(NoHistory(memory.clone(), error)).build().unwrap();
         for version in 0..5 {
-            turn(&app, version).await.succeed().await.unwrap();
+            begin_run(&app, version).await.succeed().await.unwrap();
         }
-        turn(&app, "last").await.fail_with("no disk").await.unwrap();
+        begin_run(&app, "last").await.fail_with("no disk").await.unwrap();
         app.close().await.unwrap();
-        let took = clock::now().since(began);
-        assert!(took < Duration::from_millis(most), "{error:?}: {took:?}");
+        let elapsed = clock::now().since(start);
+        assert!(elapsed < Duration::from_millis(limit_ms), "{error:?}: {elapsed:?}");
         let reader = client(&memory, Some(false));
         assert_eq!(reasons(&reader).await, ["no disk"]);
         assert_eq!(completeness(&reader).await, [false, false]);

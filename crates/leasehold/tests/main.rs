@@ -1,4 +1,4 @@
-//! The library's tests that need no server. The crate of each store has its own tests.
+//! The library's tests that need no server. Each store's crate has its own tests.
 
 mod blocking;
 #[cfg(feature = "simulation")]

@@ -1,4 +1,4 @@
-//! A wait for several keys starves neither others nor itself.
+//! `lock_all` neither starves nor causes other waiters to starve.
 
 use std::time::Duration;
 
@@ -8,17 +8,17 @@ use leasehold::{Client, Guard, Lock, clock};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::timeout;
 
-const WORK: Duration = Duration::from_mins(1);
+const WORK_TIME: Duration = Duration::from_mins(1);
 
-/// Makes clients of one store, under the clock of the test.
-fn programs() -> impl Fn() -> Client {
+/// Returns a factory for clients of one store, on a simulated clock.
+fn client_factory() -> impl Fn() -> Client {
     clock::simulate();
     let store = Memory::new();
     move || Client::builder().store(store.clone()).build().unwrap()
 }
 
-async fn pass(time: Duration) {
-    // sleep: the clock is paused, and the order of the waits is the subject.
+async fn advance_time(time: Duration) {
+    // sleep: the clock is simulated, and this fixes the order of the waits.
     tokio::time::sleep(time).await;
 }
 
@@ -26,81 +26,84 @@ fn slot(client: &Client) -> Lock {
     client.semaphore("all", 3).unwrap().units(1).unwrap()
 }
 
-/// Programs that take these locks in turn for ever, so that there is always a queue.
+/// Spawns tasks that acquire these locks in a loop, so that there is always a queue.
 fn keep_busy(tasks: &mut JoinSet<()>, locks: impl Iterator<Item = Lock>, work: Duration) {
     for lock in locks {
         tasks.spawn(async move {
             loop {
-                lock.run(async |_| pass(work).await).await.unwrap();
+                lock.run(async |_| advance_time(work).await).await.unwrap();
             }
         });
     }
 }
 
-async fn work_of_tenant(client: Client, tenant: &str) {
+async fn run_tenant_job(client: Client, tenant: &str) {
     let _guards = client.lock_all([client.mutex(tenant).unwrap(), slot(&client)]).await.unwrap();
-    pass(WORK).await;
+    advance_time(WORK_TIME).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_waiters_of_one_tenant_take_no_slots() {
-    let program = programs();
-    let big: JoinSet<_> = (0..20).map(|_| work_of_tenant(program(), "tenant/big")).collect();
+async fn one_tenants_waiters_do_not_occupy_shared_slots() {
+    let new_client = client_factory();
+    let big_tenant: JoinSet<_> =
+        (0..20).map(|_| run_tenant_job(new_client(), "tenant/big")).collect();
     for _ in 0..15 {
-        pass(Duration::from_secs(1)).await;
-        let others = ["tenant/a", "tenant/b"].map(|tenant| work_of_tenant(program(), tenant));
-        timeout(WORK + Duration::from_secs(2), join_all(others)).await.expect("they had to wait");
+        advance_time(Duration::from_secs(1)).await;
+        let others = ["tenant/a", "tenant/b"].map(|tenant| run_tenant_job(new_client(), tenant));
+        timeout(WORK_TIME + Duration::from_secs(2), join_all(others))
+            .await
+            .expect("other tenants were delayed");
     }
-    timeout(WORK * 6, big.join_all()).await.expect("the tenant was slowed down");
+    timeout(WORK_TIME * 6, big_tenant.join_all()).await.expect("the tenant was slowed down");
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_key_that_is_used_briefly_is_not_kept_from_its_users() {
-    let (program, mut tasks) = (programs(), JoinSet::new());
-    keep_busy(&mut tasks, (0..3).map(|_| program().mutex("z").unwrap()), WORK);
-    let client = program();
-    pass(Duration::from_secs(1)).await;
+async fn lock_all_does_not_block_short_holds_of_its_other_key() {
+    let (new_client, mut tasks) = (client_factory(), JoinSet::new());
+    keep_busy(&mut tasks, (0..3).map(|_| new_client().mutex("z").unwrap()), WORK_TIME);
+    let client = new_client();
+    advance_time(Duration::from_secs(1)).await;
     let locks = ["a", "z"].map(|key| client.mutex(key).unwrap());
     let both = tokio::spawn(async move { client.lock_all(locks).await.map(drop) });
-    let brief = program().mutex("a").unwrap();
+    let brief = new_client().mutex("a").unwrap();
     while !both.is_finished() {
         let _guard = brief.lock_within(Duration::from_secs(2)).await.unwrap();
-        pass(Duration::from_millis(100)).await;
+        advance_time(Duration::from_millis(100)).await;
     }
     both.await.unwrap().unwrap();
 }
 
 #[tokio::test(start_paused = true)]
-async fn keys_that_are_never_free_are_all_granted_in_the_end() {
-    let (program, mut tasks) = (programs(), JoinSet::new());
+async fn lock_all_eventually_gets_keys_that_are_never_free() {
+    let (new_client, mut tasks) = (client_factory(), JoinSet::new());
     let mutexes = |client: &Client| ["a", "z"].map(|key| client.mutex(key).unwrap());
-    keep_busy(&mut tasks, (0..3).flat_map(|_| mutexes(&program())), WORK);
-    keep_busy(&mut tasks, (0..6).map(|_| slot(&program())), WORK * 7 / 5);
-    pass(Duration::from_secs(20)).await;
-    let client = program();
+    keep_busy(&mut tasks, (0..3).flat_map(|_| mutexes(&new_client())), WORK_TIME);
+    keep_busy(&mut tasks, (0..6).map(|_| slot(&new_client())), WORK_TIME * 7 / 5);
+    advance_time(Duration::from_secs(20)).await;
+    let client = new_client();
     let locks = mutexes(&client).into_iter().chain([slot(&client)]);
-    timeout(WORK * 60, client.lock_all(locks)).await.expect("it starves").unwrap();
+    timeout(WORK_TIME * 60, client.lock_all(locks)).await.expect("lock_all starved").unwrap();
 }
 
-/// Released programs keep each key while they wait for a greater one.
+/// Older releases hold each key while they wait for the next one in sort order.
 #[tokio::test(start_paused = true)]
-async fn programs_that_wait_in_the_order_of_the_keys_make_no_deadlock() {
-    let (program, mut tasks) = (programs(), JoinSet::new());
-    for client in (0..5).map(|_| program()) {
+async fn lock_all_does_not_deadlock_with_sorted_acquisition() {
+    let (new_client, mut tasks) = (client_factory(), JoinSet::new());
+    for client in (0..5).map(|_| new_client()) {
         tasks.spawn(async move {
             loop {
                 let _slot = slot(&client).lock().await.unwrap();
                 let _tenant = client.mutex("tenant").unwrap().lock().await.unwrap();
-                pass(WORK).await;
+                advance_time(WORK_TIME).await;
             }
         });
     }
-    pass(Duration::from_secs(1)).await;
-    timeout(WORK * 120, work_of_tenant(program(), "tenant")).await.expect("it never ends");
+    advance_time(Duration::from_secs(1)).await;
+    timeout(WORK_TIME * 120, run_tenant_job(new_client(), "tenant")).await.expect("deadlock");
 }
 
-/// Starts `lock_all` for `a` and `z`, while another program holds `z`.
-async fn behind_z(client: &Client, other: &Client) -> (JoinHandle<()>, Guard) {
+/// Starts `lock_all` for `a` and `z` while another client holds `z`.
+async fn start_blocked_on_z(client: &Client, other: &Client) -> (JoinHandle<()>, Guard) {
     let busy = other.mutex("z").unwrap().lock().await.unwrap();
     let (client, locks) = (client.clone(), ["z", "a"].map(|key| client.mutex(key).unwrap()));
     let waiting = tokio::spawn(async move {
@@ -108,61 +111,66 @@ async fn behind_z(client: &Client, other: &Client) -> (JoinHandle<()>, Guard) {
             guard.release().await.unwrap();
         }
     });
-    pass(Duration::from_millis(10)).await;
+    advance_time(Duration::from_millis(10)).await;
     (waiting, busy)
 }
 
-/// Returns whether such a call holds `a` after 10 ms, and after a further `wait`.
+/// Returns whether a `lock_all` that is blocked on `z` holds `a` after 10 ms, and after `wait`
+/// more.
 async fn holds_a(client: &Client, other: &Client, wait: Duration) -> [bool; 2] {
     let is_held = async || other.mutex("a").unwrap().try_lock().await.unwrap().is_none();
-    let (waiting, busy) = behind_z(client, other).await;
-    let at_first = is_held().await;
-    pass(wait).await;
-    let at_last = is_held().await;
+    let (waiting, busy) = start_blocked_on_z(client, other).await;
+    let before = is_held().await;
+    advance_time(wait).await;
+    let after = is_held().await;
     busy.release().await.unwrap();
     waiting.await.unwrap();
-    [at_first, at_last]
+    [before, after]
 }
 
 #[tokio::test(start_paused = true)]
-async fn hot_keys_are_taken_in_order_while_waits_are_brief() {
-    let program = programs();
-    let (client, other) = (program(), program());
+async fn hot_keys_are_acquired_in_order_while_waits_are_short() {
+    let new_client = client_factory();
+    let (client, other) = (new_client(), new_client());
     let [brief, long] = [10, 300].map(Duration::from_millis);
-    assert_eq!(holds_a(&client, &other, brief).await, [false, false], "nothing is known yet");
+    assert_eq!(holds_a(&client, &other, brief).await, [false, false], "the keys start cold");
     assert_eq!(holds_a(&client, &other, brief).await, [true, true]);
-    pass(Duration::from_secs(1)).await;
-    assert_eq!(holds_a(&client, &other, long).await, [true, false], "it keeps `a` for a moment");
+    advance_time(Duration::from_secs(1)).await;
+    assert_eq!(holds_a(&client, &other, long).await, [true, false], "`a` is only held briefly");
     assert_eq!(holds_a(&client, &other, brief).await, [false, false], "the last wait was long");
-    pass(WORK).await;
-    assert_eq!(holds_a(&client, &other, brief).await, [false, false], "the key has cooled");
+    advance_time(WORK_TIME).await;
+    assert_eq!(holds_a(&client, &other, brief).await, [false, false], "the key is cold again");
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_call_that_gives_up_makes_its_keys_cold() {
-    let program = programs();
-    let (client, other) = (program(), program());
+async fn cancelling_lock_all_makes_its_keys_cold() {
+    let new_client = client_factory();
+    let (client, other) = (new_client(), new_client());
     holds_a(&client, &other, Duration::ZERO).await;
-    let (waiting, busy) = behind_z(&client, &other).await;
+    let (waiting, busy) = start_blocked_on_z(&client, &other).await;
     waiting.abort();
-    pass(Duration::from_millis(10)).await;
+    advance_time(Duration::from_millis(10)).await;
     busy.release().await.unwrap();
-    assert_eq!(holds_a(&client, &other, Duration::ZERO).await, [false, false], "after a cancel");
+    assert_eq!(
+        holds_a(&client, &other, Duration::ZERO).await,
+        [false, false],
+        "after cancellation"
+    );
 
     let busy = other.mutex("z").unwrap().lock().await.unwrap();
     let locks = ["a", "z"].map(|key| client.mutex(key).unwrap());
     client.lock_all_within(locks, Duration::from_millis(100)).await.unwrap_err();
-    pass(Duration::from_millis(10)).await;
+    advance_time(Duration::from_millis(10)).await;
     busy.release().await.unwrap();
     assert_eq!(holds_a(&client, &other, Duration::ZERO).await, [false, false], "after a timeout");
 }
 
-/// Calls for `a` and `z` keep arriving while `z` is held. Meanwhile, the same client also has brief
-/// waits for `a`, which must not make the other calls keep it again.
+/// Calls for `a` and `z` keep arriving while `z` is held. The same client also has short waits for
+/// `a`, which must not make the blocked calls hold `a` again.
 #[tokio::test(start_paused = true)]
 async fn many_calls_behind_a_long_hold_leave_the_other_key_free() {
-    let program = programs();
-    let (client, other) = (program(), program());
+    let new_client = client_factory();
+    let (client, other) = (new_client(), new_client());
     holds_a(&client, &other, Duration::ZERO).await;
     let busy = other.mutex("z").unwrap().lock().await.unwrap();
     let mut calls = JoinSet::new();
@@ -175,24 +183,24 @@ async fn many_calls_behind_a_long_hold_leave_the_other_key_free() {
         let a = other.mutex("a").unwrap().try_lock().await.unwrap();
         assert!(a.is_some() || round < 10, "`a` is still blocked in round {round}");
         call("b");
-        pass(Duration::from_millis(20)).await;
+        advance_time(Duration::from_millis(20)).await;
         drop(a);
-        pass(Duration::from_millis(20)).await;
+        advance_time(Duration::from_millis(20)).await;
         call("z");
-        pass(Duration::from_millis(20)).await;
+        advance_time(Duration::from_millis(20)).await;
     }
     drop(busy);
-    timeout(WORK, calls.join_all()).await.expect("every call gets its keys");
+    timeout(WORK_TIME, calls.join_all()).await.expect("every call should get its keys");
 }
 
 #[tokio::test(start_paused = true)]
 async fn hot_keys_do_not_deadlock_with_the_opposite_order() {
-    let program = programs();
-    let (client, other) = (program(), program());
+    let new_client = client_factory();
+    let (client, other) = (new_client(), new_client());
     holds_a(&client, &other, Duration::ZERO).await;
-    let (waiting, busy) = behind_z(&client, &other).await;
+    let (waiting, busy) = start_blocked_on_z(&client, &other).await;
     let a = other.mutex("a").unwrap();
-    assert!(a.try_lock().await.unwrap().is_none(), "the call takes the keys in order");
+    assert!(a.try_lock().await.unwrap().is_none(), "the call should already hold `a`");
     drop((a.lock_within(Duration::from_secs(1)).await.unwrap(), busy));
-    timeout(Duration::from_secs(1), waiting).await.expect("it never ends").unwrap();
+    timeout(Duration::from_secs(1), waiting).await.expect("deadlock").unwrap();
 }

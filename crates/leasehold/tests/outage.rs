@@ -1,4 +1,4 @@
-//! How long an outage of the store a hold outlasts: the figures of `doctor` and of the guide.
+//! How long a store outage a hold survives. Checks the figures in `doctor` and in the TTL guide.
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,18 +14,18 @@ use parking_lot::Mutex;
 
 const TTL: Duration = Duration::from_secs(30);
 
-/// A store whose outage begins with the first renewal, which is the worst moment. It refuses the
-/// renewals at first, and then swallows them, as a server does that dies and loses its address.
+/// A store whose outage starts at the first renewal, which is the worst case. Renewals first fail
+/// and then hang, as when a server crashes and then loses its address.
 #[derive(Debug, Clone)]
-struct Away {
+struct OutageStore {
     memory: Memory,
-    refuses: Duration,
-    lasts: Duration,
-    began: Arc<Mutex<Option<Moment>>>,
+    fails_for: Duration,
+    duration: Duration,
+    started_at: Arc<Mutex<Option<Moment>>>,
 }
 
 #[async_trait]
-impl Store for Away {
+impl Store for OutageStore {
     fn guarantees(&self) -> Guarantees {
         self.memory.guarantees()
     }
@@ -35,11 +35,11 @@ impl Store for Away {
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
-        let passed = clock::now().since(*self.began.lock().get_or_insert_with(clock::now));
-        if passed < self.refuses {
+        let elapsed = clock::now().since(*self.started_at.lock().get_or_insert_with(clock::now));
+        if elapsed < self.fails_for {
             return Err(Error::new(ErrorKind::Unavailable, "renew", "the connection was refused"));
         }
-        if passed < self.lasts {
+        if elapsed < self.duration {
             return std::future::pending().await;
         }
         self.memory.renew(session, roll).await
@@ -70,49 +70,50 @@ impl Store for Away {
     }
 }
 
-impl Examine for Away {}
+impl Examine for OutageStore {}
 
-impl fmt::Display for Away {
+impl fmt::Display for OutageStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("away:")
     }
 }
 
-async fn hold(timing: Timing, refuses: Duration, lasts: Duration) -> (Away, Guard) {
-    let store = Away { memory: Memory::new(), refuses, lasts, began: Arc::default() };
+async fn hold(timing: Timing, fails_for: Duration, duration: Duration) -> (OutageStore, Guard) {
+    let store =
+        OutageStore { memory: Memory::new(), fails_for, duration, started_at: Arc::default() };
     let client = Client::builder().store(store.clone()).ttl(TTL).grace(timing.grace());
     (store, client.build().unwrap().mutex("k").unwrap().lock().await.unwrap())
 }
 
-/// The timings of a command and of the library.
+/// Returns the default timings for a command and for the library.
 fn timings() -> [Timing; 2] {
     let graces = [Some(Timing::grace_of_a_command(TTL)), None];
     graces.map(|grace| Timing::custom(TTL, None, None, grace).unwrap())
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_hold_outlasts_the_outage_that_doctor_names() {
+async fn a_hold_survives_the_outage_that_doctor_reports() {
     clock::simulate();
     for timing in timings() {
-        let lasts = timing.outage().saturating_sub(Duration::from_millis(10));
-        for hundredths in 0..=100 {
-            let refuses = lasts * hundredths / 100;
-            let (_, guard) = hold(timing, refuses, lasts).await;
+        let duration = timing.outage().saturating_sub(Duration::from_millis(10));
+        for percent in 0..=100 {
+            let fails_for = duration * percent / 100;
+            let (_, guard) = hold(timing, fails_for, duration).await;
             let lost = tokio::time::timeout(2 * TTL, guard.lost()).await;
-            assert!(lost.is_err(), "refused for {refuses:?} of {lasts:?}");
+            assert!(lost.is_err(), "requests failed for {fails_for:?} of {duration:?}");
         }
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn in_a_longer_outage_the_work_goes_on_for_the_slack() {
+async fn a_longer_outage_loses_the_hold_only_after_the_slack() {
     clock::simulate();
     let guide = include_str!("../docs/ttl.md");
     for timing in timings() {
         let (store, guard) = hold(timing, Duration::ZERO, Duration::MAX).await;
         guard.lost().await;
-        let worked = clock::now().since(store.began.lock().unwrap());
-        assert!((timing.slack()..TTL).contains(&worked), "{worked:?}");
+        let time_to_loss = clock::now().since(store.started_at.lock().unwrap());
+        assert!((timing.slack()..TTL).contains(&time_to_loss), "{time_to_loss:?}");
         let figures = [timing.grace(), timing.outage(), timing.slack()];
         let cells = figures.map(|time| format!("| {:.1} s ", time.as_secs_f64()).replace(".0", ""));
         assert!(guide.contains(&cells.concat()), "{cells:?}");

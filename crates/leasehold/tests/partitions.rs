@@ -1,4 +1,4 @@
-//! Partitions and pools beside dead workers, dead shards and work that does not stop.
+//! Partition groups and pools with crashed workers, failed shards and work that ignores revocation.
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,18 +14,19 @@ use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::waiters::pass;
+use crate::waiters::advance_time;
 
 const TTL: Duration = Duration::from_secs(30);
 const SECOND: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Clone, Copy)]
 enum Fault {
-    Refuses,
+    Fails,
     Hangs,
 }
 
-/// One client's way to a shard. Shard 1 has the keys that end with an odd digit.
+/// One client's connection to a store with two shards. Keys that end in an odd digit are on shard
+/// 1.
 #[derive(Debug, Clone)]
 struct Link {
     memory: Memory,
@@ -42,11 +43,11 @@ impl Link {
         Client::builder().store(self.clone()).ttl(TTL).build().unwrap()
     }
 
-    async fn reach(&self) -> Result<&Memory> {
+    async fn connect(&self) -> Result<&Memory> {
         let fault = self.faults.lock()[self.shard];
         match fault {
             None => Ok(&self.memory),
-            Some(Fault::Refuses) => Err(Error::new(ErrorKind::Unavailable, "connect", "refused")),
+            Some(Fault::Fails) => Err(Error::new(ErrorKind::Unavailable, "connect", "refused")),
             Some(Fault::Hangs) => std::future::pending().await,
         }
     }
@@ -67,39 +68,39 @@ impl Store for Link {
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
-        self.reach().await?.open(terms).await
+        self.connect().await?.open(terms).await
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
-        self.reach().await?.renew(session, roll).await
+        self.connect().await?.renew(session, roll).await
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {
-        self.reach().await?.close(session).await
+        self.connect().await?.close(session).await
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
-        self.reach().await?.enter(session, claim, enter).await
+        self.connect().await?.enter(session, claim, enter).await
     }
 
     async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
-        self.reach().await?.changed(session, claim).await
+        self.connect().await?.changed(session, claim).await
     }
 
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
-        self.reach().await?.leave(session, claim).await
+        self.connect().await?.leave(session, claim).await
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        self.reach().await?.revoke(key, claim).await
+        self.connect().await?.revoke(key, claim).await
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
-        self.reach().await?.inspect(key).await
+        self.connect().await?.inspect(key).await
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
-        self.reach().await?.keys(prefix).await
+        self.connect().await?.keys(prefix).await
     }
 }
 
@@ -111,7 +112,7 @@ impl fmt::Display for Link {
     }
 }
 
-/// A worker of 12 partitions. Dropping it is a kill, so it releases nothing.
+/// A worker in a group with 12 partitions. Dropping it simulates a crash, so it releases nothing.
 struct Worker {
     link: Link,
     running: Arc<Mutex<Vec<Partition>>>,
@@ -120,18 +121,18 @@ struct Worker {
 
 impl Worker {
     fn start(memory: &Memory) -> Self {
-        Self::with(memory, |partition| partition.revoked().is_cancelled())
+        Self::start_with(memory, |partition| partition.revoked().is_cancelled())
     }
 
-    fn with(memory: &Memory, has_ended: fn(&Partition) -> bool) -> Self {
+    fn start_with(memory: &Memory, has_stopped: fn(&Partition) -> bool) -> Self {
         let (link, running) = (Link::to(memory), Arc::<Mutex<Vec<Partition>>>::default());
-        let mut gains = link.client().partition_group("g", 0..12).unwrap().join().unwrap();
-        let own = Arc::clone(&running);
+        let mut assignments = link.client().partition_group("g", 0..12).unwrap().join().unwrap();
+        let task_running = Arc::clone(&running);
         let task = tokio::spawn(async move {
             loop {
-                let gained = timeout(SECOND / 10, gains.next()).await;
-                own.lock().extend(gained.map(Result::unwrap));
-                own.lock().retain(|partition| !has_ended(partition));
+                let assigned = timeout(SECOND / 10, assignments.next()).await;
+                task_running.lock().extend(assigned.map(Result::unwrap));
+                task_running.lock().retain(|partition| !has_stopped(partition));
             }
         });
         Self { link, running, _task: AbortOnDropHandle::new(task) }
@@ -143,117 +144,120 @@ impl Worker {
         owned.map(|partition| partition.guard.fence().get()).collect()
     }
 
-    fn share(&self) -> usize {
+    fn owned_count(&self) -> usize {
         self.fences().len()
     }
 }
 
 impl Drop for Worker {
     fn drop(&mut self) {
-        *self.link.faults.lock() = [Some(Fault::Refuses); 2];
+        *self.link.faults.lock() = [Some(Fault::Fails); 2];
     }
 }
 
-async fn settled<const N: usize>(memory: &Memory) -> [Worker; N] {
+async fn balanced_workers<const N: usize>(memory: &Memory) -> [Worker; N] {
     let workers = [(); N].map(|()| Worker::start(memory));
-    pass(5 * SECOND).await;
-    assert_eq!(workers.each_ref().map(Worker::share), [12 / N; N]);
+    advance_time(5 * SECOND).await;
+    assert_eq!(workers.each_ref().map(Worker::owned_count), [12 / N; N]);
     workers
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_restarts_costs_the_others_one_share() {
+async fn a_crash_looping_worker_takes_at_most_one_share() {
     clock::simulate();
-    for life in [400, 2_500, 12_000, 40_000].map(Duration::from_millis) {
+    for lifetime in [400, 2_500, 12_000, 40_000].map(Duration::from_millis) {
         let (memory, until) = (Memory::new(), clock::now() + 3 * TTL);
-        let healthy = settled::<2>(&memory).await;
+        let healthy = balanced_workers::<2>(&memory).await;
         while clock::now() < until {
             let _killed = Worker::start(&memory);
             for _ in 0..10 {
-                pass(life / 10).await;
-                let shares = healthy.each_ref().map(Worker::share);
-                assert!(shares.iter().all(|share| *share >= 4), "{shares:?} with {life:?}");
+                advance_time(lifetime / 10).await;
+                let counts = healthy.each_ref().map(Worker::owned_count);
+                assert!(counts.iter().all(|count| *count >= 4), "{counts:?} with {lifetime:?}");
             }
         }
-        pass(TTL + 5 * SECOND).await;
-        assert_eq!(healthy.each_ref().map(Worker::share), [6, 6]);
+        advance_time(TTL + 5 * SECOND).await;
+        assert_eq!(healthy.each_ref().map(Worker::owned_count), [6, 6]);
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_dead_shard_stops_no_take_over_at_the_other() {
+async fn a_failed_shard_does_not_block_takeover_on_the_other() {
     clock::simulate();
-    // Shard 0 has the key of the group.
-    for (shard, fault) in
-        [0, 1].into_iter().flat_map(|it| [(it, Fault::Refuses), (it, Fault::Hangs)])
+    // The group's own key is on shard 0.
+    for (shard, fault) in [0, 1].into_iter().flat_map(|it| [(it, Fault::Fails), (it, Fault::Hangs)])
     {
-        let [one, killed, other] = settled(&Memory::new()).await;
-        let set = |fault| [&one, &other].map(|worker| worker.link.faults.lock()[shard] = fault);
-        set(Some(fault));
+        let [one, killed, other] = balanced_workers(&Memory::new()).await;
+        let set_fault =
+            |fault| [&one, &other].map(|worker| worker.link.faults.lock()[shard] = fault);
+        set_fault(Some(fault));
         drop(killed);
-        pass(2 * TTL).await;
-        assert_eq!(one.share() + other.share(), 6, "shard {shard} {fault:?}");
-        set(None);
-        pass(2 * TTL).await;
-        assert_eq!([one.share(), other.share()], [6, 6], "shard {shard} {fault:?}");
+        advance_time(2 * TTL).await;
+        assert_eq!(one.owned_count() + other.owned_count(), 6, "shard {shard} {fault:?}");
+        set_fault(None);
+        advance_time(2 * TTL).await;
+        assert_eq!([one.owned_count(), other.owned_count()], [6, 6], "shard {shard} {fault:?}");
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn others_adopt_what_one_worker_cannot_reach() {
+async fn partitions_that_one_worker_cannot_reach_move_to_others() {
     clock::simulate();
-    let [cut_off, other] = settled(&Memory::new()).await;
-    cut_off.link.faults.lock()[1] = Some(Fault::Refuses);
-    pass(2 * TTL).await;
-    assert_eq!(cut_off.share() + other.share(), 12);
+    let [cut_off, other] = balanced_workers(&Memory::new()).await;
+    cut_off.link.faults.lock()[1] = Some(Fault::Fails);
+    advance_time(2 * TTL).await;
+    assert_eq!(cut_off.owned_count() + other.owned_count(), 12);
 }
 
 #[tokio::test(start_paused = true)]
-async fn lost_work_that_goes_on_begins_only_at_another_worker() {
+async fn a_lost_partition_that_still_runs_restarts_elsewhere() {
     clock::simulate();
     let memory = Memory::new();
-    let [other] = settled(&memory).await;
-    let deaf = Worker::with(&memory, |_| false);
-    pass(5 * SECOND).await;
-    let key = deaf.running.lock()[0].guard.key().clone();
+    let [other] = balanced_workers(&memory).await;
+    let unresponsive = Worker::start_with(&memory, |_| false);
+    advance_time(5 * SECOND).await;
+    let key = unresponsive.running.lock()[0].guard.key().clone();
     let claim = memory.inspect(&key).await.unwrap().holders[0].claim.unwrap();
     assert!(memory.revoke(&key, &claim).await.unwrap());
-    pass(TTL).await;
-    assert_eq!([deaf.share(), other.share()], [5, 7]);
+    advance_time(TTL).await;
+    assert_eq!([unresponsive.owned_count(), other.owned_count()], [5, 7]);
     let before = other.fences();
-    pass(TTL).await;
-    assert_eq!(other.fences(), before, "nothing moves meanwhile");
-    drop(deaf.running.lock().remove(0));
-    pass(10 * SECOND).await;
-    assert_eq!([deaf.share(), other.share()], [6, 6]);
+    advance_time(TTL).await;
+    assert_eq!(other.fences(), before, "no other partition should move");
+    drop(unresponsive.running.lock().remove(0));
+    advance_time(10 * SECOND).await;
+    assert_eq!([unresponsive.owned_count(), other.owned_count()], [6, 6]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_without_a_state_gets_its_share() {
+async fn a_stateless_worker_gets_its_share() {
     clock::simulate();
     let memory = Memory::new();
-    let workers = settled::<2>(&memory).await;
+    let workers = balanced_workers::<2>(&memory).await;
     let client = Link::to(&memory).client();
     let membership = client.rwlock("g").unwrap().reader().clone().note("id").unwrap();
     let _joined = membership.lock().await.unwrap();
-    pass(5 * SECOND).await;
+    advance_time(5 * SECOND).await;
     let plan = client.partition_group("g", 0..12).unwrap().rebalance("id", &[]).await.unwrap();
-    assert_eq!([workers[0].share(), workers[1].share(), plan.wanted, plan.acquire.len()], [4; 4]);
+    assert_eq!(
+        [workers[0].owned_count(), workers[1].owned_count(), plan.wanted, plan.acquire.len()],
+        [4; 4]
+    );
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_pool_passes_over_the_members_of_a_dead_shard() {
+async fn a_pool_skips_members_on_a_failed_shard() {
     clock::simulate();
-    for fault in [Fault::Refuses, Fault::Hangs] {
+    for fault in [Fault::Fails, Fault::Hangs] {
         let link = Link::to(&Memory::new());
         link.faults.lock()[1] = Some(fault);
-        let [pool, rival] = [link.client(), link.client()].map(|client| {
+        let [pool, other_pool] = [link.client(), link.client()].map(|client| {
             Pool::new(["1", "3", "2", "5"].map(|key| client.mutex(key).unwrap())).unwrap()
         });
-        let held = timeout(SECOND, rival.try_lock()).await.unwrap().unwrap().unwrap();
+        let held = timeout(SECOND, other_pool.try_lock()).await.unwrap().unwrap().unwrap();
         assert_eq!(pool.try_lock().await.unwrap_err().kind(), ErrorKind::Unavailable);
         let release = async {
-            pass(SECOND).await;
+            advance_time(SECOND).await;
             drop(held);
         };
         let (granted, ()) = tokio::join!(pool.lock_within(2 * SECOND), release);
@@ -262,19 +266,19 @@ async fn a_pool_passes_over_the_members_of_a_dead_shard() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_silent_shard_costs_a_pool_one_response_timeout() {
+async fn a_hung_shard_delays_a_pool_by_one_response_timeout() {
     clock::simulate();
     let link = Link::to(&Memory::new());
     link.faults.lock()[1] = Some(Fault::Hangs);
-    let (client, rival) = (link.client(), link.client());
-    let _held = rival.mutex("2").unwrap().lock().await.unwrap();
+    let (client, other_client) = (link.client(), link.client());
+    let _held = other_client.mutex("2").unwrap().lock().await.unwrap();
     let pool = Pool::new(["1", "3", "5", "2"].map(|key| client.mutex(key).unwrap())).unwrap();
     for margin in [SECOND, 3 * SECOND] {
-        let trying = pool.attempt_with(false, |member| {
+        let attempt = pool.attempt_with(false, |member| {
             let keys = std::slice::from_ref(member.key());
             client.with_response_timeout(keys, Some(margin), member.attempt())
         });
-        let outcome = timeout(margin + SECOND / 2, trying).await.unwrap();
+        let outcome = timeout(margin + SECOND / 2, attempt).await.unwrap();
         assert_eq!(outcome.unwrap_err().kind(), ErrorKind::Unavailable);
     }
 }
@@ -283,10 +287,10 @@ async fn a_silent_shard_costs_a_pool_one_response_timeout() {
 async fn a_frozen_partition_is_handed_over_last() {
     clock::simulate();
     let memory = Memory::new();
-    let [first] = settled(&memory).await;
+    let [first] = balanced_workers(&memory).await;
     let operator = Client::builder().store(memory.clone()).build().unwrap();
     operator.freeze("g/9", "ann", "audit", 10 * TTL).await.unwrap();
     let second = Worker::start(&memory);
-    pass(5 * SECOND).await;
-    assert_eq!([first.share(), second.share()], [6, 6]);
+    advance_time(5 * SECOND).await;
+    assert_eq!([first.owned_count(), second.owned_count()], [6, 6]);
 }

@@ -1,4 +1,4 @@
-//! Reasons are stored without the secrets that they may contain.
+//! Secrets in reasons are masked before they are stored.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
@@ -16,7 +16,7 @@ fn client() -> Client {
 }
 
 #[tokio::test]
-async fn operators_reasons_are_stored_without_passwords() {
+async fn operator_reasons_are_stored_with_secrets_masked() {
     let (client, key) = (client(), Key::new("k").unwrap());
     let job = client.job("k", Schedule::version("1").unwrap()).unwrap();
     let Begin::Turn(turn) = job.begin().await.unwrap() else { panic!("not due") };
@@ -44,7 +44,7 @@ async fn a_reason_that_masking_makes_longer_is_accepted() {
 }
 
 #[tokio::test]
-async fn a_failure_stores_its_message_only_on_request() {
+async fn a_failure_message_is_stored_only_if_enabled() {
     let kind = std::any::type_name::<std::io::Error>();
     for (is_enabled, suffix) in [(false, ""), (true, ": Bearer SEKRET")] {
         let builder = Client::builder().store(Memory::new()).failure_messages(is_enabled);

@@ -16,12 +16,12 @@ use leasehold_store::failure::Failure;
 
 /// A store that fails every request with `error` after `delay`.
 #[derive(Debug)]
-struct Failing {
+struct FailingStore {
     error: Error,
     delay: Duration,
 }
 
-impl Failing {
+impl FailingStore {
     async fn fail<T>(&self) -> Result<T> {
         // sleep: the clock is simulated.
         tokio::time::sleep(self.delay).await;
@@ -30,7 +30,7 @@ impl Failing {
 }
 
 #[async_trait]
-impl Store for Failing {
+impl Store for FailingStore {
     fn guarantees(&self) -> Guarantees {
         Memory::new().guarantees()
     }
@@ -72,17 +72,17 @@ impl Store for Failing {
     }
 }
 
-impl Examine for Failing {}
+impl Examine for FailingStore {}
 
-impl fmt::Display for Failing {
+impl fmt::Display for FailingStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("failing:")
     }
 }
 
-fn fail_open(error: Error, delay: Duration) -> Limiter {
+fn fail_open_limiter(error: Error, delay: Duration) -> Limiter {
     clock::simulate();
-    let client = Client::builder().store(Failing { error, delay }).build().unwrap();
+    let client = Client::builder().store(FailingStore { error, delay }).build().unwrap();
     client.limiter("k", "100/s", Away::Open).unwrap()
 }
 
@@ -91,17 +91,17 @@ fn error(kind: ErrorKind) -> Error {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rejected_login_admits_no_call() {
-    let limiter = fail_open(error(ErrorKind::Denied), Duration::ZERO);
+async fn a_rejected_login_does_not_fail_open() {
+    let limiter = fail_open_limiter(error(ErrorKind::Denied), Duration::ZERO);
     assert_eq!(limiter.try_acquire(1).await.unwrap_err().kind(), ErrorKind::Denied);
     assert_eq!(limiter.acquire(1).await.unwrap_err().kind(), ErrorKind::Denied);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rejection_after_the_timeout_ends_the_outage() {
+async fn a_late_rejection_stops_the_limiter_from_failing_open() {
     for kind in [ErrorKind::Denied, ErrorKind::Unavailable] {
-        let limiter = fail_open(error(kind), Duration::from_secs(3));
-        assert!(limiter.try_acquire(1).await.unwrap().alone, "nothing is known yet");
+        let limiter = fail_open_limiter(error(kind), Duration::from_secs(3));
+        assert!(limiter.try_acquire(1).await.unwrap().alone, "a timeout should fail open");
         // sleep: the clock is simulated.
         tokio::time::sleep(Duration::from_secs(3)).await;
         for _ in 0..5 {
@@ -112,16 +112,16 @@ async fn a_rejection_after_the_timeout_ends_the_outage() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rotation_is_waited_for_but_admits_no_call() {
+async fn a_credential_rotation_is_retried_without_failing_open() {
     clock::simulate();
     let provider = CredentialsProvider::callback(|| async { Ok(Credentials::new("old")) });
-    let login = Authenticator::choose(None, None, None, None, Some(&provider)).unwrap();
-    login.ready().await.unwrap();
-    login.log_in(|_| async { Ok::<_, Failure>(()) }).await.unwrap();
+    let auth = Authenticator::choose(None, None, None, None, Some(&provider)).unwrap();
+    auth.ready().await.unwrap();
+    auth.log_in(|_| async { Ok::<_, Failure>(()) }).await.unwrap();
     let rejected = |_| async { Err::<(), Failure>(Failure::new(ErrorKind::Denied, "rejected")) };
-    let rejection = login.log_in(rejected).await.unwrap_err().into_error("log in");
+    let rejection = auth.log_in(rejected).await.unwrap_err().into_error("log in");
 
-    let limiter = fail_open(rejection, Duration::ZERO);
+    let limiter = fail_open_limiter(rejection, Duration::ZERO);
     assert_eq!(limiter.try_acquire(1).await.unwrap_err().kind(), ErrorKind::Unavailable);
     limiter.peek().await.unwrap_err();
     tokio::time::timeout(Duration::from_mins(1), limiter.acquire(1)).await.unwrap_err();

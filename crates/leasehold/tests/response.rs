@@ -1,4 +1,4 @@
-//! The response timeout blames a silent store, and not the queue of the client.
+//! The response timeout measures the store's response time, not time spent in the client's queue.
 
 use std::fmt;
 use std::time::Duration;
@@ -14,17 +14,17 @@ use leasehold::{Client, ErrorKind, Key, Line, Result, clock};
 use tokio::sync::Semaphore;
 use tokio::time::sleep;
 
-/// A store that answers one claim in a millisecond. The key `slow` takes four seconds, and the key
-/// `hangs` for ever.
+/// A store that processes one claim per millisecond. The key `slow` takes four seconds, and the key
+/// `hangs` never gets a response.
 #[derive(Debug)]
-struct Busy {
+struct SlowStore {
     memory: Memory,
     server: Semaphore,
     answers_slowly: bool,
 }
 
 #[async_trait]
-impl Store for Busy {
+impl Store for SlowStore {
     fn guarantees(&self) -> Guarantees {
         let mut guarantees = self.memory.guarantees();
         guarantees.answers_slowly = self.answers_slowly;
@@ -44,13 +44,13 @@ impl Store for Busy {
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
-        let (_turn, takes) = match claim.key.as_str() {
+        let (_permit, latency_ms) = match claim.key.as_str() {
             "hangs" => std::future::pending().await,
             "slow" => (None, 4000),
             _ => (Some(self.server.acquire().await), 1),
         };
-        // sleep: the clock is paused, and the store is slow.
-        sleep(Duration::from_millis(takes)).await;
+        // sleep: simulates the store's latency on a paused clock.
+        sleep(Duration::from_millis(latency_ms)).await;
         self.memory.enter(session, claim, enter).await
     }
 
@@ -75,9 +75,9 @@ impl Store for Busy {
     }
 }
 
-impl Examine for Busy {}
+impl Examine for SlowStore {}
 
-impl fmt::Display for Busy {
+impl fmt::Display for SlowStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("busy:")
     }
@@ -85,7 +85,7 @@ impl fmt::Display for Busy {
 
 fn client(answers_slowly: bool) -> Client {
     clock::simulate();
-    let store = Busy { memory: Memory::new(), server: Semaphore::new(1), answers_slowly };
+    let store = SlowStore { memory: Memory::new(), server: Semaphore::new(1), answers_slowly };
     Client::builder().store(store).build().unwrap()
 }
 
@@ -96,7 +96,7 @@ async fn attempt(client: &Client, key: &str, timeout: Option<Duration>) -> Resul
 }
 
 #[tokio::test(start_paused = true)]
-async fn time_in_the_queue_of_the_client_does_not_count() {
+async fn time_in_the_clients_queue_does_not_cause_a_timeout() {
     let client = client(false);
     let keys: Vec<_> = (0..5000).map(|number| format!("k/{number}")).collect();
     for granted in join_all(keys.iter().map(|key| attempt(&client, key, None))).await {
@@ -105,11 +105,11 @@ async fn time_in_the_queue_of_the_client_does_not_count() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_try_ends_at_the_timeout_though_later_ones_are_answered() {
+async fn a_hung_attempt_times_out_even_if_later_ones_succeed() {
     let client = client(false);
     assert!(attempt(&client, "first", None).await.unwrap());
     for (timeout, millis) in [(None, 1000), (Some(Duration::from_millis(200)), 200)] {
-        let began = clock::now();
+        let start = clock::now();
         let others = async {
             loop {
                 assert!(attempt(&client, "other", None).await.unwrap());
@@ -121,21 +121,21 @@ async fn a_try_ends_at_the_timeout_though_later_ones_are_answered() {
             () = others => unreachable!(),
         };
         assert_eq!(error.kind(), ErrorKind::Unavailable);
-        let took = clock::now().since(began).as_millis();
-        assert!((millis..=millis * 13 / 10).contains(&took), "{took} ms");
+        let elapsed = clock::now().since(start).as_millis();
+        assert!((millis..=millis * 13 / 10).contains(&elapsed), "{elapsed} ms");
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_register_that_answers_reads_may_keep_a_try() {
+async fn a_slow_store_that_still_serves_reads_gets_more_time() {
     assert!(attempt(&client(true), "slow", None).await.unwrap());
     assert!(attempt(&client(false), "slow", None).await.is_err());
 }
 
 #[tokio::test(start_paused = true)]
-async fn thousands_of_tries_at_a_silent_store_end_together() {
-    let (client, began) = (client(false), clock::now());
-    let tries = join_all((0..3000).map(|_| attempt(&client, "hangs", None))).await;
-    assert!(tries.iter().all(Result::is_err));
-    assert!(clock::now().since(began) < Duration::from_secs(4));
+async fn thousands_of_hung_attempts_time_out_together() {
+    let (client, start) = (client(false), clock::now());
+    let attempts = join_all((0..3000).map(|_| attempt(&client, "hangs", None))).await;
+    assert!(attempts.iter().all(Result::is_err));
+    assert!(clock::now().since(start) < Duration::from_secs(4));
 }

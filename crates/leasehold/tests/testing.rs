@@ -39,7 +39,7 @@ async fn use_everything(client: &Client) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_reset_makes_the_second_test_like_the_first() -> Result<()> {
+async fn reset_clears_every_kind_of_state() -> Result<()> {
     for client in clients()? {
         let limiter = client.limiter("mail", "2/h", Away::Closed)?;
         for _ in 0..3 {
@@ -53,7 +53,7 @@ async fn a_reset_makes_the_second_test_like_the_first() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_reset_takes_locks_from_all_clients_of_the_store() -> Result<()> {
+async fn reset_revokes_the_locks_of_all_clients() -> Result<()> {
     for client in clients()? {
         let other = Client::builder().shared_store(Arc::clone(client.store())).build()?;
         let (own, others) = (client.mutex("a")?.lock().await?, other.mutex("b")?.lock().await?);
@@ -83,7 +83,7 @@ async fn a_turn_from_before_a_reset_records_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_outage_loses_holds_and_keeps_records_and_freezes() -> Result<()> {
+async fn an_outage_loses_holds_but_keeps_records_and_freezes() -> Result<()> {
     for client in clients()? {
         use_everything(&client).await?;
         let guard = provide_hold(&client, "held").await?;
@@ -126,7 +126,7 @@ async fn a_waiter_gets_the_lock_after_the_outage() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_outage_lasts_until_its_own_end_or_a_reset() -> Result<()> {
+async fn an_outage_lasts_until_it_is_dropped_or_reset() -> Result<()> {
     let (client, unrelated) = (Client::open("memory:")?, Client::open("memory:")?);
     let (first, second) = (simulate_outage(&client)?, simulate_outage(&client)?);
     provide_hold(&unrelated, "k").await?.check()?;

@@ -1,4 +1,4 @@
-//! The spans of locks, with the fields that `docs/traces.md` promises.
+//! Lock spans have the fields documented in `docs/traces.md`.
 
 use std::time::Duration;
 
@@ -8,8 +8,8 @@ use tracing_subscriber::fmt::format::FmtSpan;
 
 use crate::errors::Log;
 
-/// Writes each span of this thread into `log` when the span ends.
-fn follow(log: &Log) -> DefaultGuard {
+/// Writes this thread's spans to `log` as they close.
+fn capture_spans(log: &Log) -> DefaultGuard {
     let writer = log.clone();
     let subscriber = tracing_subscriber::fmt()
         .with_ansi(false)
@@ -19,9 +19,9 @@ fn follow(log: &Log) -> DefaultGuard {
 }
 
 #[tokio::test]
-async fn a_wait_tells_whether_a_task_passed_the_hold_on() {
+async fn a_wait_span_records_a_local_handover() {
     let log = Log::default();
-    let _follows = follow(&log);
+    let _subscriber = capture_spans(&log);
     let client = Client::builder().url("memory:").quantum(Duration::from_mins(1)).build().unwrap();
     let mutex = client.mutex("k").unwrap();
     let first = mutex.lock().await.unwrap();
@@ -35,9 +35,9 @@ async fn a_wait_tells_whether_a_task_passed_the_hold_on() {
 }
 
 #[tokio::test]
-async fn a_lost_hold_tells_the_cause() {
+async fn a_lost_holds_span_records_the_cause() {
     let log = Log::default();
-    let _follows = follow(&log);
+    let _subscriber = capture_spans(&log);
     let client = Client::open("memory:").unwrap();
     let guard = client.mutex("k").unwrap().lock().await.unwrap();
     let line = client.store().inspect(guard.key()).await.unwrap();
@@ -50,9 +50,9 @@ async fn a_lost_hold_tells_the_cause() {
 }
 
 #[tokio::test]
-async fn a_failed_wait_has_an_error_type() {
+async fn a_failed_waits_span_records_the_error_type() {
     let log = Log::default();
-    let _follows = follow(&log);
+    let _subscriber = capture_spans(&log);
     let client = Client::open("memory:").unwrap();
     let _held = client.semaphore("k", 2).unwrap().acquire().await.unwrap();
     assert!(!log.text().contains("error.type"), "{}", log.text());

@@ -1,9 +1,9 @@
-//! The URLs of all stores, as environment files keep them and as other clients write them.
+//! Parsing store URLs as they appear in environment files and in other clients' configuration.
 
 use leasehold::stores::{Postgres, Redis, Sqlite, ZooKeeper, connect, has_password};
 use leasehold::{Client, ErrorKind};
 
-/// Each of them ends with a name.
+/// URLs that end in free text, which could absorb trailing characters unnoticed.
 const ENDING_IN_TEXT: &[&str] = &[
     "sqlite:/x/locks.db",
     "sqlite:/x/locks.db?prefix=a",
@@ -18,40 +18,49 @@ const ENDING_IN_TEXT: &[&str] = &[
     "shard:redis://a?prefix=a,redis://b?prefix=a",
 ];
 
-fn name(url: &str) -> String {
+/// Returns the store's display name, which identifies it.
+fn store_name(url: &str) -> String {
     connect(url).unwrap_or_else(|error| panic!("{url:?}: {error}")).to_string()
 }
 
-fn refusal(url: &str) -> String {
+fn parse_error(url: &str) -> String {
     let error = connect(url).expect_err(url);
     assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
     error.to_string()
 }
 
 #[test]
-fn blanks_around_a_url_name_no_other_store() {
+fn whitespace_around_a_url_is_ignored() {
     for url in ENDING_IN_TEXT {
-        for blank in [" ", "\t ", "\r\n", " \n", "\u{a0}", "\u{200b}", "\u{feff}"] {
-            assert_eq!(name(&format!("{url}{blank}")), name(url), "{blank:?}");
-            assert_eq!(name(&format!("{blank}{url}")), name(url), "{blank:?}");
+        for whitespace in [" ", "\t ", "\r\n", " \n", "\u{a0}", "\u{200b}", "\u{feff}"] {
+            assert_eq!(
+                store_name(&format!("{url}{whitespace}")),
+                store_name(url),
+                "{whitespace:?}"
+            );
+            assert_eq!(
+                store_name(&format!("{whitespace}{url}")),
+                store_name(url),
+                "{whitespace:?}"
+            );
         }
     }
     let shards = "shard:redis://a?prefix=a,redis://b?prefix=a";
-    assert_eq!(name(&shards.replace(',', " , ")), name(shards));
+    assert_eq!(store_name(&shards.replace(',', " , ")), store_name(shards));
     assert!(has_password(" shard:redis://a, redis://u:p@b "));
 }
 
 #[test]
-fn a_comment_after_a_url_is_refused() {
+fn a_comment_after_a_url_is_rejected() {
     for url in ENDING_IN_TEXT {
         for comment in ["  # shared", "\t#a/b", "# shared", " ; shared", " // shared", " #"] {
-            let said = Client::open(&format!("{url}{comment}")).unwrap_err().to_string();
-            assert!(said.contains("comment") && !said.contains("shared"), "{url}: {said}");
+            let message = Client::open(&format!("{url}{comment}")).unwrap_err().to_string();
+            assert!(message.contains("comment") && !message.contains("shared"), "{url}: {message}");
         }
-        assert!(refusal(&format!("{url}\nTTL=1s")).contains("several lines"));
-        assert!(refusal(&format!("\"{url}\"")).contains("quote"));
+        assert!(parse_error(&format!("{url}\nTTL=1s")).contains("several lines"));
+        assert!(parse_error(&format!("\"{url}\"")).contains("quote"));
     }
-    assert!(refusal("sqlite: /x/locks.db").contains("a space after"));
+    assert!(parse_error("sqlite: /x/locks.db").contains("a space after"));
     for error in [
         Sqlite::new("/x/locks.db # a").unwrap_err(),
         Redis::new("redis+unix:///run/redis.sock ; a").unwrap_err(),
@@ -60,15 +69,15 @@ fn a_comment_after_a_url_is_refused() {
     ] {
         assert!(error.to_string().contains("comment"), "{error}");
     }
-    for fine in
+    for valid in
         ["sqlite:/my files/C# projects/a#1.db", "zookeeper://h/a%20;b", "memory:?prefix=a%20"]
     {
-        name(fine);
+        store_name(valid);
     }
 }
 
 #[test]
-fn signs_that_2145e984_read_need_no_encoding() {
+fn unambiguous_special_characters_need_no_encoding() {
     for (url, encoded) in [
         ("postgres://h/db?user=me@corp", "postgres://h/db?user=me%40corp"),
         ("postgres://u:a#b@h/db", "postgres://u:a%23b@h/db"),
@@ -78,14 +87,14 @@ fn signs_that_2145e984_read_need_no_encoding() {
         ("zookeeper://u:@h", "zookeeper://u:p@h"),
         ("redis+unix:///run/redis@1.sock", "redis+unix:///run/redis%401.sock"),
     ] {
-        assert_eq!(name(url), name(encoded));
+        assert_eq!(store_name(url), store_name(encoded));
     }
-    assert!(refusal("etcd://u:1?ab=SECRET@h").contains("percent-encode the password"));
+    assert!(parse_error("etcd://u:1?ab=SECRET@h").contains("percent-encode the password"));
 }
 
 #[test]
-fn the_advice_for_an_option_of_another_client_works() {
-    for (url, says, cured) in [
+fn errors_for_other_clients_options_suggest_a_valid_fix() {
+    for (url, expected, fixed) in [
         ("redis://h?ssl=require", "rediss://", "rediss://h"),
         ("etcd://h?sslmode=require", "etcds://", "etcds://h"),
         ("zookeeper://h?secure=true", "zookeepers://", "zookeepers://h"),
@@ -100,14 +109,14 @@ fn the_advice_for_an_option_of_another_client_works() {
         ("etcd://h?timout=1s", "Did you mean `timeout`", "etcd://h?timeout=1s"),
         ("etcd://h?username=u&password=p", "USER:PASSWORD@HOST", "etcd://u:p@h"),
     ] {
-        let said = refusal(url);
-        assert!(said.contains(says), "{url}: {said}");
-        name(cured);
+        let message = parse_error(url);
+        assert!(message.contains(expected), "{url}: {message}");
+        store_name(fixed);
     }
 }
 
 #[test]
-fn the_url_of_an_application_names_the_same_store() {
+fn application_urls_select_the_same_store() {
     for url in [
         "postgresql+psycopg2://u:p@h/db",
         "postgresql+psycopg://u:p@h/db?prepare_threshold=0",
@@ -115,22 +124,23 @@ fn the_url_of_an_application_names_the_same_store() {
         "postgis://u:p@h/db",
         "postgresql://u:p@h/db?connection_limit=5&socket_timeout=5&sslaccept=strict",
     ] {
-        assert_eq!(name(url), name("postgres://u@h/db"));
+        assert_eq!(store_name(url), store_name("postgres://u@h/db"));
     }
     let harmless = "socket_timeout=0.5&health_check_interval=30&decode_responses=True&protocol=3";
     for url in ["redis://h/2", "redis+unix:///r.sock", "redis+sentinel://h/g", "redis+cluster://h"]
     {
-        assert_eq!(name(&format!("{url}?{harmless}")), name(url));
+        assert_eq!(store_name(&format!("{url}?{harmless}")), store_name(url));
     }
     let tls = "ssl_cert_reqs=required&ssl_ca_certs=/a&ssl_certfile=/c&ssl_keyfile=/k";
-    assert_eq!(name(&format!("rediss://h?{tls}")), name("rediss://h"));
+    assert_eq!(store_name(&format!("rediss://h?{tls}")), store_name("rediss://h"));
 }
 
 #[test]
 fn a_typo_between_options_is_rejected_by_every_store() {
-    let examples = leasehold::stores::descriptors().into_iter().flat_map(|kind| kind.examples);
+    let examples =
+        leasehold::stores::descriptors().into_iter().flat_map(|descriptor| descriptor.examples);
     for url in examples.copied().chain(["shard:redis://a,redis://b"]) {
-        for (prefix, says) in [
+        for (prefix, expected) in [
             ("lock:?timeout=3s", "another option"),
             ("lock:;timeout=3s", "another option"),
             ("lock:,timeout=3s", "another option"),
@@ -151,14 +161,14 @@ fn a_typo_between_options_is_rejected_by_every_store() {
             ("%APP%:", "variable"),
             ("{{.Values.app}}", "variable"),
         ] {
-            let said = refusal(&format!("{url}?prefix={prefix}"));
-            assert!(said.contains(says), "{url} {prefix}: {said}");
+            let message = parse_error(&format!("{url}?prefix={prefix}"));
+            assert!(message.contains(expected), "{url} {prefix}: {message}");
         }
     }
 }
 
 #[test]
-fn no_value_or_path_swallows_an_option_or_a_variable() {
+fn misplaced_options_and_unexpanded_variables_are_rejected() {
     for url in [
         "redis://h?health_check_interval=30?prefix=lock:",
         "redis://h?client_name=a;prefix=lock:",
@@ -180,15 +190,15 @@ fn no_value_or_path_swallows_an_option_or_a_variable() {
         "sqlite:/x/locks.db&prefix=a",
         "sqlite:/x/locks.db'",
     ] {
-        let said = refusal(url);
-        assert!(said.contains("intended") && !said.contains("SECRET"), "{url}: {said}");
+        let message = parse_error(url);
+        assert!(message.contains("intended") && !message.contains("SECRET"), "{url}: {message}");
         assert_eq!(has_password(url), url.contains("SECRET"), "{url}");
     }
 }
 
 #[test]
-fn values_that_need_such_characters_keep_working() {
-    for (url, same) in [
+fn legitimate_special_characters_in_values_are_accepted() {
+    for (url, equivalent) in [
         (r#"redis://:a;b=${c}'"\@h"#, "redis://h"),
         (r#"redis://h?password='a?b=;$C{{%D%"\"#, "redis://h"),
         ("redis://h?prefix={app}:env=prod/a$b", "redis://h?prefix=%7Bapp%7D:env%3Dprod/a%24b"),
@@ -201,16 +211,16 @@ fn values_that_need_such_characters_keep_working() {
         #[cfg(feature = "mongodb")]
         ("mongodb://u:p@h/db?authSource=$external", "mongodb://u:p@h/db"),
     ] {
-        assert_eq!(name(url), name(same), "{url}");
+        assert_eq!(store_name(url), store_name(equivalent), "{url}");
     }
     let root = tempfile::tempdir().unwrap();
     let directory = root.path().join("$DATA");
     std::fs::create_dir(&directory).unwrap();
-    name(&format!("sqlite:{}/locks.db", directory.display()));
+    store_name(&format!("sqlite:{}/locks.db", directory.display()));
 }
 
 #[test]
-fn connection_strings_of_frameworks_select_the_same_locks() {
+fn framework_connection_strings_select_the_same_store() {
     for url in [
         "jdbc:postgresql://h/db?user=u&password=SECRET&currentSchema=shop&prepareThreshold=0",
         "jdbc:postgresql://h:5432/db?user=u&Password=SECRET&ApplicationName=a+b&ssl",
@@ -219,9 +229,9 @@ fn connection_strings_of_frameworks_select_the_same_locks() {
         "postgres://u:SECRET@h/db?sslmode=require&supa=base-pooler.x&connect_timeout=0",
         "postgres://h/db?username=u&password=SECRET&pool_max_conns=10&sslmode=no-verify",
     ] {
-        assert!(name(url) == name("postgres://u@h/db") && has_password(url), "{url}");
+        assert!(store_name(url) == store_name("postgres://u@h/db") && has_password(url), "{url}");
     }
-    for (url, same) in [
+    for (url, equivalent) in [
         ("jdbc:postgresql:db?user=u&password=SECRET", "postgres://u@localhost/db"),
         (
             "shard:postgres://a/d,jdbc:postgresql://b/d?password=SECRET",
@@ -236,9 +246,13 @@ fn connection_strings_of_frameworks_select_the_same_locks() {
         ("unix:/r.sock?password=SECRET", "redis+unix:///r.sock"),
         ("redis+socket://u:SECRET@/r.sock?virtual_host=2", "redis+unix:///r.sock?db=2"),
     ] {
-        assert!(name(url) == name(same) && has_password(url), "{url}: {}", name(url));
+        assert!(
+            store_name(url) == store_name(equivalent) && has_password(url),
+            "{url}: {}",
+            store_name(url)
+        );
     }
-    for (url, says) in [
+    for (url, expected) in [
         ("redis://h/1?db=2", "different databases"),
         ("redis://:a@h?password=SECRET", "two different values"),
         ("rediss://h?ssl=false", "contradicts"),
@@ -248,7 +262,7 @@ fn connection_strings_of_frameworks_select_the_same_locks() {
         ("jdbc:postgresql://h/db?ssl=true&sslmode=disable", "requires TLS"),
         ("jdbc:postgresql://h/db?socketFactory=a.B", "Java classes"),
     ] {
-        let said = refusal(url);
-        assert!(said.contains(says) && !said.contains("SECRET"), "{url}: {said}");
+        let message = parse_error(url);
+        assert!(message.contains(expected) && !message.contains("SECRET"), "{url}: {message}");
     }
 }

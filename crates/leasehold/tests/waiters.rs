@@ -1,4 +1,4 @@
-//! Waiters with a long TTL: the dead ones are passed over, and the living ones are not.
+//! Waiters with a long TTL: crashed waiters are skipped quickly, and live ones keep their turn.
 
 use std::future::ready;
 use std::pin::pin;
@@ -9,136 +9,146 @@ use leasehold::stores::Memory;
 use leasehold::{Claimed, Client, ErrorKind, Grant, Lock, clock};
 use tokio::time::timeout;
 
-const LONG: Duration = Duration::from_mins(10);
-/// A dead waiter blocks others for less than this.
-const SHORT: Duration = Duration::from_secs(31);
+const LONG_TTL: Duration = Duration::from_mins(10);
+/// An upper bound on how long a dead waiter blocks others.
+const DEAD_WAITER_LIMIT: Duration = Duration::from_secs(31);
 
-/// Clients of one store with these TTLs, under the clock of the test.
+/// Creates clients of one store with these TTLs, on a simulated clock.
 fn clients<const N: usize>(ttls: [Duration; N]) -> [Client; N] {
     clock::simulate();
     let store = Memory::new();
     ttls.map(|ttl| Client::builder().store(store.clone()).ttl(ttl).build().unwrap())
 }
 
-pub(crate) async fn pass(time: Duration) {
-    // sleep: the clock is paused, and the end of a lease is the subject.
+pub(crate) async fn advance_time(time: Duration) {
+    // sleep: the clock is simulated, and this lets leases expire.
     tokio::time::sleep(time).await;
 }
 
-/// A place in the queue, as another process reads it.
-async fn place(client: &Client, lock: &Lock) -> Grant {
-    let waits = client.claim(lock, None, ready(())).await.unwrap();
-    let Claimed::Waiting(place, until, _) = waits else { panic!("{waits:?}") };
-    assert!(until < clock::now() + SHORT, "the caller is told to come back soon");
+/// Joins the queue, and returns the place as another process would parse it from its token.
+async fn enqueue(client: &Client, lock: &Lock) -> Grant {
+    let claimed = client.claim(lock, None, ready(())).await.unwrap();
+    let Claimed::Waiting(place, until, _) = claimed else { panic!("{claimed:?}") };
+    assert!(until < clock::now() + DEAD_WAITER_LIMIT, "the place should have a short lease");
     Grant::from_token(place.key().clone(), &place.token()).unwrap()
 }
 
 #[tokio::test(start_paused = true)]
-async fn many_dead_waiters_cost_one_short_lease() {
-    let [long, usual] = clients([LONG, Duration::from_secs(30)]);
-    let (theirs, ours) = (long.mutex("k").unwrap(), usual.mutex("k").unwrap());
+async fn many_dead_waiters_delay_others_by_one_short_lease() {
+    let [long, normal] = clients([LONG_TTL, Duration::from_secs(30)]);
+    let (theirs, ours) = (long.mutex("k").unwrap(), normal.mutex("k").unwrap());
     let guard = ours.lock().await.unwrap();
     let mut places = Vec::new();
     for _ in 0..20 {
-        places.push(place(&long, &theirs).await);
+        places.push(enqueue(&long, &theirs).await);
     }
     guard.release().await.unwrap();
-    let _guard = timeout(SHORT, ours.lock()).await.expect("a dead waiter holds").unwrap();
+    let _guard = timeout(DEAD_WAITER_LIMIT, ours.lock())
+        .await
+        .expect("a dead waiter still blocks the key")
+        .unwrap();
     let late = long.claim(&theirs, places.pop(), ready(())).await;
     assert_eq!(late.unwrap_err().kind(), ErrorKind::Lost);
 }
 
 #[tokio::test(start_paused = true)]
-async fn each_kind_of_try_passes_a_dead_waiter() {
-    let [client] = clients([LONG]);
+async fn every_kind_of_try_lock_skips_a_dead_waiter() {
+    let [client] = clients([LONG_TTL]);
     let pool = client.semaphore("pool", 2).unwrap().units(1).unwrap();
     let [a, b, c] = ["a", "b", "c"].map(|key| client.mutex(key).unwrap());
     let _alive = pool.lock().await.unwrap();
     for lock in [&a, &b, &c, &pool] {
         let guard = lock.lock().await.unwrap();
-        place(&client, lock).await;
+        enqueue(&client, lock).await;
         guard.release().await.unwrap();
     }
-    pass(Duration::from_secs(10)).await;
-    assert!(a.try_lock().await.unwrap().is_none(), "the place has not lapsed yet");
-    pass(SHORT).await;
+    advance_time(Duration::from_secs(10)).await;
+    assert!(a.try_lock().await.unwrap().is_none(), "the place should not have expired yet");
+    advance_time(DEAD_WAITER_LIMIT).await;
     assert!(a.try_lock().await.unwrap().is_some());
     assert!(matches!(client.try_claim(&b).await.unwrap(), Claimed::Held(..)));
     assert!(client.try_lock_all([client.mutex("free").unwrap(), c]).await.unwrap().is_some());
-    let _second = pool.try_lock().await.unwrap().expect("the slot of the dead waiter");
+    let _second = pool.try_lock().await.unwrap().expect("the dead waiter's slot is free");
     assert!(pool.try_lock().await.unwrap().is_none());
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_grant_that_was_collected_lasts_for_its_ttl() {
-    let [client, rival] = clients([LONG, LONG]);
-    let (lock, rivals) = (client.mutex("k").unwrap(), rival.mutex("k").unwrap());
+async fn a_collected_grant_lasts_for_its_full_ttl() {
+    let [client, other] = clients([LONG_TTL, LONG_TTL]);
+    let (lock, other_lock) = (client.mutex("k").unwrap(), other.mutex("k").unwrap());
     let guard = lock.lock().await.unwrap();
-    let place = place(&client, &lock).await;
+    let place = enqueue(&client, &lock).await;
     guard.release().await.unwrap();
     for _ in 0..2 {
         let held = client.claim(&lock, Some(place.clone()), ready(())).await.unwrap();
-        assert!(matches!(held, Claimed::Held(..)), "also after a lost answer: {held:?}");
+        assert!(matches!(held, Claimed::Held(..)), "a retry should succeed too: {held:?}");
     }
-    assert!(timeout(LONG / 2, rivals.lock()).await.is_err(), "the hold has ended");
+    assert!(timeout(LONG_TTL / 2, other_lock.lock()).await.is_err(), "the hold expired early");
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_task_that_stood_still_does_not_use_a_lapsed_grant() {
-    let [client, rival] = clients([LONG, LONG]);
-    let (lock, rivals) = (client.mutex("k").unwrap(), rival.mutex("k").unwrap());
-    let guard = rivals.lock().await.unwrap();
-    let mut stands_still = pin!(lock.lock());
-    assert!(timeout(Duration::from_secs(2), &mut stands_still).await.is_err());
+async fn a_stalled_task_does_not_use_an_expired_grant() {
+    let [client, other] = clients([LONG_TTL, LONG_TTL]);
+    let (lock, other_lock) = (client.mutex("k").unwrap(), other.mutex("k").unwrap());
+    let guard = other_lock.lock().await.unwrap();
+    let mut stalled = pin!(lock.lock());
+    assert!(timeout(Duration::from_secs(2), &mut stalled).await.is_err());
     guard.release().await.unwrap();
-    let guard = timeout(SHORT, rivals.lock()).await.expect("the waiter holds").unwrap();
-    assert!(poll!(&mut stands_still).is_pending());
-    assert!(timeout(SHORT, &mut stands_still).await.is_err(), "two holders");
+    let guard = timeout(DEAD_WAITER_LIMIT, other_lock.lock())
+        .await
+        .expect("the stalled waiter still blocks the key")
+        .unwrap();
+    assert!(poll!(&mut stalled).is_pending());
+    assert!(timeout(DEAD_WAITER_LIMIT, &mut stalled).await.is_err(), "two holders");
     guard.release().await.unwrap();
-    let again = timeout(SHORT, stands_still).await.expect("it has joined the queue again");
+    let again =
+        timeout(DEAD_WAITER_LIMIT, stalled).await.expect("the waiter should rejoin the queue");
     again.unwrap().check().unwrap();
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_living_waiter_keeps_its_turn_through_a_long_wait() {
-    let [client, rival] = clients([LONG, LONG]);
-    let (lock, rivals) = (client.mutex("k").unwrap(), rival.mutex("k").unwrap());
-    let guard = rivals.lock().await.unwrap();
-    let mut waits = pin!(lock.lock());
-    assert!(timeout(LONG / 2, &mut waits).await.is_err());
+async fn a_live_waiter_keeps_its_turn_through_a_long_wait() {
+    let [client, other] = clients([LONG_TTL, LONG_TTL]);
+    let (lock, other_lock) = (client.mutex("k").unwrap(), other.mutex("k").unwrap());
+    let guard = other_lock.lock().await.unwrap();
+    let mut waiting = pin!(lock.lock());
+    assert!(timeout(LONG_TTL / 2, &mut waiting).await.is_err());
     guard.release().await.unwrap();
-    pass(Duration::from_secs(5)).await;
-    assert!(rivals.try_lock().await.unwrap().is_none());
-    let guard = waits.await.unwrap();
-    assert!(timeout(LONG * 2, rivals.lock()).await.is_err(), "the hold has ended");
+    advance_time(Duration::from_secs(5)).await;
+    assert!(other_lock.try_lock().await.unwrap().is_none());
+    let guard = waiting.await.unwrap();
+    assert!(timeout(LONG_TTL * 2, other_lock.lock()).await.is_err(), "the hold expired early");
     guard.check().unwrap();
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_waiter_shortens_no_other_hold_of_its_session() {
+async fn a_waiter_does_not_shorten_its_sessions_other_holds() {
     for holds_first in [true, false] {
-        let [client, rival] = clients([LONG, LONG]);
-        let _busy = rival.mutex("busy").unwrap().lock().await.unwrap();
+        let [client, other] = clients([LONG_TTL, LONG_TTL]);
+        let _busy = other.mutex("busy").unwrap().lock().await.unwrap();
         let [busy, free] = ["busy", "free"].map(|key| client.mutex(key).unwrap());
         let early = if holds_first { free.try_lock().await.unwrap() } else { None };
-        assert!(timeout(SHORT, busy.lock()).await.is_err());
-        let guard = early.or(free.try_lock().await.unwrap()).expect("it is free");
-        assert!(timeout(LONG, rival.mutex("free").unwrap().lock()).await.is_err(), "two holders");
+        assert!(timeout(DEAD_WAITER_LIMIT, busy.lock()).await.is_err());
+        let guard = early.or(free.try_lock().await.unwrap()).expect("the key is free");
+        assert!(
+            timeout(LONG_TTL, other.mutex("free").unwrap().lock()).await.is_err(),
+            "two holders"
+        );
         guard.check().unwrap();
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_lease_of_a_waiter_stays_short_through_renewals() {
-    let [client, rival] = clients([Duration::from_secs(40), LONG]);
-    let _busy = rival.mutex("k").unwrap().lock().await.unwrap();
+async fn a_waiters_lease_stays_short_across_renewals() {
+    let [client, other] = clients([Duration::from_secs(40), LONG_TTL]);
+    let _busy = other.mutex("k").unwrap().lock().await.unwrap();
     let lock = client.mutex("k").unwrap();
-    let mut waits = pin!(lock.lock());
+    let mut waiting = pin!(lock.lock());
     for _ in 0..60 {
-        assert!(timeout(Duration::from_secs(1), &mut waits).await.is_err());
-        // A renewal of this very moment may be waiting for its heartbeat.
-        assert!(poll!(&mut waits).is_pending());
-        let line = rival.store().inspect(lock.key()).await.unwrap();
+        assert!(timeout(Duration::from_secs(1), &mut waiting).await.is_err());
+        // A renewal that is due right now may be waiting for this task's heartbeat.
+        assert!(poll!(&mut waiting).is_pending());
+        let line = other.store().inspect(lock.key()).await.unwrap();
         assert!(line.waiters[0].left.unwrap() <= Duration::from_secs(20), "{line:?}");
     }
 }

@@ -311,42 +311,45 @@ mod tests {
 
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_mins(1);
+    const TIMEOUT: Duration = Duration::from_mins(1);
 
     /// Returns the thread that runs a task while this thread waits for it.
-    fn driver_of_a_wait(runtime: &Runtime) -> thread::ThreadId {
+    fn driving_thread(runtime: &Runtime) -> thread::ThreadId {
         let task = async { Ok(tokio::spawn(async { thread::current().id() }).await.unwrap()) };
         runtime.wait(task).unwrap()
     }
 
     /// Returns a runtime that this thread has just driven, which may take many waits under load.
-    fn driven_here() -> Runtime {
+    fn caller_driven_runtime() -> Runtime {
         let runtime = Runtime::new(Vec::new()).unwrap();
-        let mut drivers = std::iter::repeat_with(|| driver_of_a_wait(&runtime)).take(100_000);
-        assert!(drivers.any(|driver| driver == thread::current().id()), "no caller drove");
+        let mut drivers = std::iter::repeat_with(|| driving_thread(&runtime)).take(100_000);
+        assert!(
+            drivers.any(|driver| driver == thread::current().id()),
+            "the caller never drove the runtime"
+        );
         runtime
     }
 
     /// Spawns a timer task without waking the background thread.
     fn timer(runtime: &Runtime) -> mpsc::Receiver<()> {
-        let (alarm, fired) = mpsc::channel();
+        let (sender, fired) = mpsc::channel();
         runtime.driver().tokio.spawn(async move {
             // sleep: only completes if some thread drives the timers.
             tokio::time::sleep(DRIVER_CHECK_INTERVAL * 4).await;
-            alarm.send(()).unwrap();
+            sender.send(()).unwrap();
         });
         fired
     }
 
     #[test]
-    fn the_thread_takes_over_from_a_caller_that_works() {
-        let runtime = driven_here();
-        timer(&runtime).recv_timeout(PATIENCE).unwrap();
+    fn the_background_thread_takes_over_from_a_busy_caller() {
+        let runtime = caller_driven_runtime();
+        timer(&runtime).recv_timeout(TIMEOUT).unwrap();
     }
 
     #[test]
-    fn the_thread_rests_longer_only_while_a_caller_waits() {
-        let runtime = driven_here();
+    fn the_thread_stays_parked_only_while_a_caller_waits() {
+        let runtime = caller_driven_runtime();
         assert_eq!(runtime.driver().state.lock().intervals_left, 0);
         let mut state = DriverState {
             thread_is_parked: true,
@@ -362,11 +365,11 @@ mod tests {
 
     /// The Python binding polls each request once before waiting for it.
     #[test]
-    fn a_lone_caller_stays_alone_if_its_work_wakes_a_task() {
+    fn waking_a_task_does_not_count_as_contention() {
         let runtime = Runtime::new(Vec::new()).unwrap();
-        let ((tell, started), (finish, told)) = (mpsc::channel(), mpsc::channel());
-        runtime.spawn(async move { tell.send(()).map(|()| told.recv()) }).unwrap();
-        started.recv_timeout(PATIENCE).unwrap();
+        let ((notify_started, started), (finish, finished)) = (mpsc::channel(), mpsc::channel());
+        runtime.spawn(async move { notify_started.send(()).map(|()| finished.recv()) }).unwrap();
+        started.recv_timeout(TIMEOUT).unwrap();
         runtime.driver().state.lock().uncontended_waits = UNCONTENDED_WAITS_TO_DRIVE;
         runtime.wait(async { Ok(tokio::spawn(async {})) }).unwrap();
         finish.send(()).unwrap();
@@ -375,20 +378,20 @@ mod tests {
 
     /// An `on_wait` callback may block.
     #[test]
-    fn a_future_that_blocks_holds_up_no_task() {
-        let runtime = driven_here();
-        let blocks = async { Ok(timer(&runtime).recv_timeout(PATIENCE)) };
+    fn a_blocking_future_does_not_stall_other_tasks() {
+        let runtime = caller_driven_runtime();
+        let blocks = async { Ok(timer(&runtime).recv_timeout(TIMEOUT)) };
         runtime.wait(blocks).unwrap().unwrap();
     }
 
     /// Such a caller is always waiting, but never runs a task.
     #[test]
-    fn a_future_that_wakes_itself_holds_up_no_task() {
-        let runtime = driven_here();
-        let (fired, until) = (timer(&runtime), crate::clock::now() + PATIENCE);
+    fn a_self_waking_future_does_not_stall_other_tasks() {
+        let runtime = caller_driven_runtime();
+        let (fired, deadline) = (timer(&runtime), crate::clock::now() + TIMEOUT);
         let spins = async {
             while fired.try_recv().is_err() {
-                assert!(crate::clock::now() < until, "the timer never fired");
+                assert!(crate::clock::now() < deadline, "the timer never fired");
                 tokio::task::yield_now().await;
             }
             Ok(())
@@ -397,8 +400,8 @@ mod tests {
     }
 
     #[test]
-    fn callers_come_and_go_and_each_gets_its_answer() {
-        let runtime = driven_here();
+    fn concurrent_callers_each_get_their_own_result() {
+        let runtime = caller_driven_runtime();
         thread::scope(|scope| {
             for waits in [10, 100, 1_000, 3_000] {
                 let runtime = &runtime;
@@ -413,9 +416,9 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_inside_a_wait_does_not_drive() {
-        let runtime = driven_here();
-        let inner = runtime.wait(async { Ok(driver_of_a_wait(&runtime)) }).unwrap();
+    fn a_nested_wait_does_not_drive_the_runtime() {
+        let runtime = caller_driven_runtime();
+        let inner = runtime.wait(async { Ok(driving_thread(&runtime)) }).unwrap();
         assert_ne!(inner, thread::current().id());
     }
 

@@ -548,15 +548,15 @@ mod tests {
 
     /// The client must accept its own token even if the TTL has fractional milliseconds.
     #[tokio::test]
-    async fn a_place_is_kept_with_any_ttl() {
+    async fn a_place_token_round_trips_with_a_fractional_ttl() {
         let builder = Client::builder().store(Memory::new()).ttl(Duration::from_secs(100) / 3);
         let client = builder.build().unwrap();
         let lock = client.mutex("k").unwrap();
         let _guard = lock.lock().await.unwrap();
-        let waits = client.claim(&lock, None, ready(())).await.unwrap();
-        let Claimed::Waiting(place, ..) = waits else { panic!("{waits:?}") };
+        let claimed = client.claim(&lock, None, ready(())).await.unwrap();
+        let Claimed::Waiting(place, ..) = claimed else { panic!("{claimed:?}") };
         let place = Grant::from_token(place.key().clone(), &place.token()).unwrap();
-        let still = client.claim(&lock, Some(place), ready(())).await.unwrap();
-        assert!(matches!(still, Claimed::Waiting(..)), "{still:?}");
+        let resumed = client.claim(&lock, Some(place), ready(())).await.unwrap();
+        assert!(matches!(resumed, Claimed::Waiting(..)), "{resumed:?}");
     }
 }

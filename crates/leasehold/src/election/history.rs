@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_history_forgets_the_oldest_and_counts_them() {
+    fn the_oldest_changes_are_dropped_and_counted_as_missed() {
         let mut history = History::default();
         for term in 1..=100 {
             history.add(change(term, "n"));
@@ -151,25 +151,25 @@ mod tests {
         assert_eq!(terms(36).0, 0);
         assert_eq!(terms(35).0, 1);
         assert_eq!(terms(0), (36, (37..=100).collect()));
-        assert_eq!(terms(200), (0, vec![]), "the record was lost and began again");
+        assert_eq!(terms(200), (0, vec![]), "the record was lost and recreated");
     }
 
     #[test]
-    fn a_new_leader_is_seen_after_a_change_was_taken_back() {
+    fn a_new_leader_is_seen_after_a_change_is_rolled_back() {
         let mut history = History::default();
         history.add(change(7, "first note"));
         history.add(change(7, "second note"));
-        let read = history.cursor();
+        let cursor = history.cursor();
         // A duplicate of the first write arrives.
         history.changes.pop_back();
         history.last -= 1;
         history.add(change(9, "n"));
-        let new: Vec<_> = history.since(read).1.map(|change| change.term).collect();
+        let new: Vec<_> = history.since(cursor).1.map(|change| change.term).collect();
         assert_eq!(new, [9]);
     }
 
     #[test]
-    fn a_history_whose_number_is_the_last_goes_on() {
+    fn the_change_counter_saturates_at_its_maximum() {
         let mut history = History { last: u64::MAX, ..History::default() };
         history.add(change(1, "n"));
         assert_eq!((history.last, history.changes.len()), (u64::MAX, 1));
@@ -177,13 +177,13 @@ mod tests {
     }
 
     #[test]
-    fn a_history_of_long_notes_still_fits_a_record() {
+    fn a_history_with_long_notes_fits_in_a_record() {
         let mut history = History::default();
         for term in 0..200 {
             // The worst case for JSON, which escapes each byte to six.
             history.add(change(term, &"\u{1}".repeat(Note::MAX_BYTES)));
         }
-        let record = history.record().expect("fits");
+        let record = history.record().expect("the history should fit");
         assert!(record.value().len() <= Record::MAX_BYTES);
         assert!(history.changes.len() >= 2 && history.changes.back().unwrap().term == 199);
     }

@@ -241,7 +241,7 @@ mod tests {
 
         /// Only the exact format that this module writes is accepted.
         #[test]
-        fn any_text_in_place_of_a_fence_can_be_read(
+        fn any_fence_file_parses_exactly_or_is_corrupt(
             text in proptest::collection::vec(select(b"0123456789\n -\xff".to_vec()), 0..22),
         ) {
             let directory = tempfile::tempdir().unwrap();
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_fence_refuses_everybody() {
+    fn a_corrupt_fence_file_rejects_all_writers() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("f");
         for garbled in ["", "3", "x\n", "-1\n", "99999999999999999999999\n"] {
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn every_way_to_a_file_leads_to_one_fence() {
+    fn a_symlink_shares_its_targets_fence() {
         let directory = tempfile::tempdir().unwrap();
         let [path, link] = ["f", "link"].map(|name| directory.path().join(name));
         write(&path, Fence::new(5), b"five").unwrap();
@@ -290,7 +290,7 @@ mod tests {
 
     /// Only root can change a file's owner, so the owner check is trivial for other users.
     #[test]
-    fn a_file_keeps_its_owner_and_a_pipe_is_refused() {
+    fn a_write_keeps_the_owner_and_rejects_a_pipe() {
         let directory = tempfile::tempdir().unwrap();
         let [path, pipe] = ["f", "pipe"].map(|name| directory.path().join(name));
         write(&path, Fence::new(5), b"five").unwrap();
@@ -299,18 +299,18 @@ mod tests {
         let before = owner(&path);
         write(&path, Fence::new(6), b"six").unwrap();
         assert_eq!(owner(&path), before);
-        let made = std::process::Command::new("mkfifo").arg(&pipe).status().unwrap();
-        assert!(made.success());
+        let status = std::process::Command::new("mkfifo").arg(&pipe).status().unwrap();
+        assert!(status.success());
         assert_eq!(write(&pipe, Fence::new(7), b"").unwrap_err().kind(), ErrorKind::Invalid);
-        assert!(!fs::metadata(&pipe).unwrap().is_file(), "it is still a pipe");
+        assert!(!fs::metadata(&pipe).unwrap().is_file(), "the pipe was replaced");
     }
 
     #[test]
-    fn what_a_crash_left_aside_does_no_harm() {
+    fn temporary_files_left_by_a_crash_are_harmless() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("f");
-        for ending in [".fence.next", ".fence.data"] {
-            fs::write(with_suffix(&path, ending), "half of something much longer").unwrap();
+        for suffix in [".fence.next", ".fence.data"] {
+            fs::write(with_suffix(&path, suffix), "half of something much longer").unwrap();
         }
         write(&path, Fence::new(7), b"seven").unwrap();
         assert_eq!(fs::read(&path).unwrap(), b"seven");
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_replaced_and_not_written_over() {
+    fn a_write_replaces_the_file_atomically() {
         let directory = tempfile::tempdir().unwrap();
         let [path, before] = ["f", "before"].map(|name| directory.path().join(name));
         write(&path, Fence::new(7), b"seven").unwrap();
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn work_that_fails_has_advanced_the_fence() {
+    fn a_failed_write_still_advances_the_fence() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("f");
         let failing = guarded(&path, Fence::new(7), |_| Err::<(), _>(io::ErrorKind::Other.into()));
@@ -340,20 +340,20 @@ mod tests {
         let unlocked =
             guarded(&path, Fence::new(8), |path| fs::remove_file(with_suffix(path, ".fence.lock")));
         assert_eq!(unlocked.unwrap_err().kind(), ErrorKind::Unavailable);
-        let nowhere = directory.path().join("no/such/directory");
-        assert_eq!(write(&nowhere, Fence::new(1), b"").unwrap_err().kind(), ErrorKind::Invalid);
+        let missing = directory.path().join("no/such/directory");
+        assert_eq!(write(&missing, Fence::new(1), b"").unwrap_err().kind(), ErrorKind::Invalid);
     }
 
     /// Otherwise it would run concurrently with the next writer, and then fail.
     #[cfg(target_os = "linux")]
     #[test]
-    fn a_writer_that_waits_for_a_deleted_lock_takes_the_new_one() {
+    fn a_writer_waiting_on_a_deleted_lock_file_reopens_it() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("f");
         let is_waiting = || {
-            let own = format!(" {} ", std::process::id());
+            let pid = format!(" {} ", std::process::id());
             let locks = fs::read_to_string("/proc/locks").unwrap();
-            locks.lines().any(|lock| lock.contains("-> FLOCK") && lock.contains(&own))
+            locks.lines().any(|lock| lock.contains("-> FLOCK") && lock.contains(&pid))
         };
         let mut next = None;
         let first = guarded(&path, Fence::new(7), |path| {

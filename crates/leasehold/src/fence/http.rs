@@ -271,7 +271,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn there_is_exactly_one_number_or_no_fence() {
+    fn the_header_must_contain_exactly_one_number() {
         let headers = |values: &[&[u8]]| {
             let mut headers = HeaderMap::new();
             for value in values {

@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn at_its_limit_it_forgets_nobody() {
+    async fn a_full_ledger_rejects_new_resources_and_keeps_old_ones() {
         let ledger = MemoryLedger::new(1);
         ledger.advance("a", Fence::new(5)).await.unwrap();
         let error = ledger.advance("b", Fence::new(9)).await.unwrap_err();

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_fences_differ_where_the_keys_do() {
+    fn different_keys_have_different_fence_keys() {
         let keys = ["report", "{report}", "a{b}c", "a{b", "{", "x:{report}"];
         let names: std::collections::BTreeSet<_> =
             keys.iter().map(|key| fence_key(key).unwrap()).collect();

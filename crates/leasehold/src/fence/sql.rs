@@ -272,7 +272,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_cannot_break_out() {
+    fn identifiers_are_escaped_or_rejected() {
         let table = Table { name: "a\"b'c", key: Some("k'"), column: Some("f\"") };
         let text = postgres_table("s\"", &table).unwrap();
         assert!(text.contains(r#"ON "a""b'c""#), "{text}");
@@ -291,12 +291,12 @@ mod tests {
     }
 
     #[test]
-    fn a_value_is_not_filled_again() {
+    fn substituted_values_are_not_expanded_again() {
         assert_eq!(fill("a :x::y :z", &[("x", ":z".into()), ("z", "1".into())]), "a :z::y 1");
     }
 
     #[test]
-    fn nothing_is_left_to_fill() {
+    fn all_placeholders_are_substituted() {
         let table = Table { name: "t", key: None, column: Some("f") };
         for text in [
             postgres("public").unwrap(),

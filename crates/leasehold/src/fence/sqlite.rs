@@ -248,7 +248,7 @@ mod tests {
 
     /// Its connection would write to a file that no other process reads.
     #[test]
-    fn a_ledger_that_is_replaced_while_it_opens_is_refused() {
+    fn open_fails_if_the_file_is_replaced_while_opening() {
         let directory = tempfile::tempdir().unwrap();
         let [path, other] = ["one.db", "other.db"].map(|name| directory.path().join(name));
         for path in [&path, &other] {
@@ -265,7 +265,7 @@ mod tests {
     /// `SQLite` gives both connections the same shared memory, so the second would accept tokens
     /// that other processes reject.
     #[test]
-    fn a_ledger_is_not_opened_beside_one_with_removed_files() {
+    fn open_fails_while_another_ledger_uses_deleted_files() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("fences.db");
         let old = SqliteLedger::open(&path).unwrap();

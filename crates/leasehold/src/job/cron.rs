@@ -195,8 +195,8 @@ mod tests {
         "America/Nuuk",
     ];
 
-    fn parse(times: &str, zone: &str) -> Result<Cron, String> {
-        Cron::parse(times, TimeZone::get(zone).unwrap())
+    fn parse(expression: &str, zone: &str) -> Result<Cron, String> {
+        Cron::parse(expression, TimeZone::get(zone).unwrap())
     }
 
     fn at(text: &str) -> Duration {
@@ -204,53 +204,61 @@ mod tests {
     }
 
     /// The start of the current period and of the next one.
-    fn around(cron: &Cron, now: Duration) -> (Duration, Duration) {
+    fn period_bounds(cron: &Cron, now: Duration) -> (Duration, Duration) {
         let period = cron.period(now).unwrap();
         (period.begins.unwrap(), period.next.unwrap())
     }
 
     #[test]
-    fn a_wrong_number_of_fields_is_named() {
-        for (times, says) in [("daily", "has 1 field,"), ("0 3 * *", "has 4 fields,")] {
-            let why = parse(times, "UTC").unwrap_err();
-            assert!(why.contains(says), "{why}");
+    fn the_error_reports_a_wrong_number_of_fields() {
+        for (expression, expected) in [("daily", "has 1 field,"), ("0 3 * *", "has 4 fields,")] {
+            let error = parse(expression, "UTC").unwrap_err();
+            assert!(error.contains(expected), "{error}");
         }
     }
 
     #[test]
-    fn a_fixed_time_comes_once_when_the_clocks_change() {
+    fn a_fixed_time_runs_once_across_a_dst_change() {
         // Both changes (2:00 to 3:00, and 3:00 back to 2:00) happen at 1:00 UTC.
-        for times in ["0 2 * * *", "0 2,14 * * *", "0,30 2 * * *", "0-59/10 2 * * *"] {
-            let cron = parse(times, "Europe/Berlin").unwrap();
+        for expression in ["0 2 * * *", "0 2,14 * * *", "0,30 2 * * *", "0-59/10 2 * * *"] {
+            let cron = parse(expression, "Europe/Berlin").unwrap();
             let spring = at("2026-03-29T01:00:00Z");
-            assert_eq!(around(&cron, spring).0, spring, "{times}: right after the skipped hour");
+            assert_eq!(
+                period_bounds(&cron, spring).0,
+                spring,
+                "{expression}: right after the skipped hour"
+            );
         }
         let cron = parse("0 2,14 * * *", "Europe/Berlin").unwrap();
         let autumn = (at("2026-10-25T00:00:00Z"), at("2026-10-25T13:00:00Z"));
         for now in ["2026-10-25T00:00:00Z", "2026-10-25T01:00:00Z", "2026-10-25T01:59:59.999Z"] {
-            assert_eq!(around(&cron, at(now)), autumn, "{now}");
+            assert_eq!(period_bounds(&cron, at(now)), autumn, "{now}");
         }
     }
 
     #[test]
-    fn a_time_with_a_wildcard_follows_the_clock() {
-        for (times, now, begins, next) in [
+    fn a_wildcard_time_follows_the_wall_clock_across_dst() {
+        for (expression, now, begins, next) in [
             ("30 * * * *", "2026-10-25T01:00Z", "2026-10-25T00:30Z", "2026-10-25T01:30Z"),
             ("@hourly", "2026-10-25T01:00Z", "2026-10-25T01:00Z", "2026-10-25T02:00Z"),
             ("*/30 2 * * *", "2026-10-25T01:00Z", "2026-10-25T01:00Z", "2026-10-25T01:30Z"),
             ("*/30 2 * * *", "2026-03-29T01:00Z", "2026-03-28T01:30Z", "2026-03-30T00:00Z"),
         ] {
-            let cron = parse(times, "Europe/Berlin").unwrap();
-            assert_eq!(around(&cron, at(now)), (at(begins), at(next)), "{times} at {now}");
+            let cron = parse(expression, "Europe/Berlin").unwrap();
+            assert_eq!(
+                period_bounds(&cron, at(now)),
+                (at(begins), at(next)),
+                "{expression} at {now}"
+            );
         }
     }
 
     /// `*/2` with Monday must match both fields, not either one.
     #[test]
-    fn a_day_matches_one_or_both_of_its_fields_as_in_cron() {
+    fn day_of_month_and_weekday_combine_as_in_cron() {
         // A Monday.
         let now = at("2026-12-21T12:00Z");
-        for (times, begins, next) in [
+        for (expression, begins, next) in [
             ("0 3 */2 * 1", "2026-12-21T03:00Z", "2027-01-11T03:00Z"),
             ("0 3 1-7 * */7", "2026-12-06T03:00Z", "2027-01-03T03:00Z"),
             ("0 0 3 */2 * MON", "2026-12-21T03:00Z", "2027-01-11T03:00Z"),
@@ -259,16 +267,16 @@ mod tests {
             ("0 3 * * 0", "2026-12-20T03:00Z", "2026-12-27T03:00Z"),
             ("@midnight", "2026-12-21T00:00Z", "2026-12-22T00:00Z"),
         ] {
-            let cron = parse(times, "UTC").unwrap();
-            assert_eq!(around(&cron, now), (at(begins), at(next)), "{times}");
+            let cron = parse(expression, "UTC").unwrap();
+            assert_eq!(period_bounds(&cron, now), (at(begins), at(next)), "{expression}");
         }
     }
 
     #[test]
-    fn the_forms_of_spring_and_quartz_have_their_times() {
+    fn spring_and_quartz_syntax_is_supported() {
         // A Wednesday.
         let now = at("2026-12-23T12:07Z");
-        for (times, begins, next) in [
+        for (expression, begins, next) in [
             ("0 0/5 8-20 * * *", "2026-12-23T12:05Z", "2026-12-23T12:10Z"),
             ("5/15 * * * *", "2026-12-23T12:05Z", "2026-12-23T12:20Z"),
             ("0 /20 * * * ?", "2026-12-23T12:00Z", "2026-12-23T12:20Z"),
@@ -287,20 +295,20 @@ mod tests {
             ("* * * L-1 2 ?", "2026-02-27T23:59:59Z", "2027-02-27T00:00Z"),
             ("0 0 0 L-1 2 ? 2024,2028", "2024-02-28T00:00Z", "2028-02-28T00:00Z"),
         ] {
-            let cron = parse(times, "UTC").unwrap();
-            assert_eq!(around(&cron, now), (at(begins), at(next)), "{times}");
-            assert_eq!(cron.note(), None, "{times}");
+            let cron = parse(expression, "UTC").unwrap();
+            assert_eq!(period_bounds(&cron, now), (at(begins), at(next)), "{expression}");
+            assert_eq!(cron.note(), None, "{expression}");
         }
         let hourly = parse("0 0 0/1 * * ?", "Europe/Berlin").unwrap();
         let repeated = at("2026-10-25T01:00Z");
-        assert_eq!(around(&hourly, repeated).0, repeated, "`0/1` follows the clock");
+        assert_eq!(period_bounds(&hourly, repeated).0, repeated, "`0/1` follows the clock");
     }
 
     #[test]
-    fn a_note_says_how_to_write_the_other_meaning() {
+    fn an_ambiguous_expression_gets_a_note_with_the_alternative() {
         // A Wednesday.
         let now = at("2026-12-23T12:07Z");
-        for (times, says, cure, next) in [
+        for (expression, expected, fix, next) in [
             (
                 "0 0 9 ? * 2-4",
                 r#""TUE-THU", like in cron and Spring. In Quartz it means "MON-WED""#,
@@ -327,37 +335,46 @@ mod tests {
             ),
             ("0 0 9 24,25 * FRI", "put + before", "24,25 * +FRI", "12-25"),
         ] {
-            let (read, next) = (parse(times, "UTC").unwrap(), at(&format!("2026-{next}T09:00Z")));
-            assert!(read.note().is_some_and(|note| note.contains(says)), "{:?}", read.note());
-            assert_ne!(around(&read, now).1, next, "{times}");
-            let cured = parse(&format!("0 0 9 {cure}"), "UTC").unwrap();
-            assert_eq!((around(&cured, now).1, cured.note()), (next, None), "{cure}");
+            let (parsed, next) =
+                (parse(expression, "UTC").unwrap(), at(&format!("2026-{next}T09:00Z")));
+            assert!(
+                parsed.note().is_some_and(|note| note.contains(expected)),
+                "{:?}",
+                parsed.note()
+            );
+            assert_ne!(period_bounds(&parsed, now).1, next, "{expression}");
+            let fixed = parse(&format!("0 0 9 {fix}"), "UTC").unwrap();
+            assert_eq!((period_bounds(&fixed, now).1, fixed.note()), (next, None), "{fix}");
         }
-        for times in ["0 9 * * 2-6", "0 0 9 * * 2-6", "0 0 9 ? * 0-4", "0 0 9 ? * 1-7"] {
-            assert_eq!(parse(times, "UTC").unwrap().note(), None, "{times}");
+        for expression in ["0 9 * * 2-6", "0 0 9 * * 2-6", "0 0 9 ? * 0-4", "0 0 9 ? * 1-7"] {
+            assert_eq!(parse(expression, "UTC").unwrap().note(), None, "{expression}");
         }
     }
 
     /// The first release passed every expression to `croner`, and stores contain runs for those
     /// times.
     #[test]
-    fn an_expression_of_the_first_release_keeps_its_times() {
+    fn expressions_from_the_first_release_keep_their_times() {
         let days = ["*", "?", "13", "1-7", "*/15", "L", "LW", "15W", "30"];
         let weekdays = ["*", "?", "2-6", "7", "SUN-SUN", "+fri", "*/2", "1#2", "5L", "5,L"];
         let now: Zoned = "2026-12-23T12:07[Europe/Berlin]".parse().unwrap();
         let mut compared = 0;
         for (day, weekday) in days.iter().flat_map(|day| weekdays.map(|weekday| (day, weekday))) {
             for (second, year) in [("", ""), ("30", ""), ("0", "*"), ("0", "2020-2030")] {
-                let times = format!("{second} 0 9 {day} 1,2 {weekday} {year}");
-                let old: croner::Cron = times.parse().unwrap();
+                let expression = format!("{second} 0 9 {day} 1,2 {weekday} {year}");
+                let old: croner::Cron = expression.parse().unwrap();
                 let Ok(last) = old.find_previous_occurrence(&now, true) else { continue };
-                let cron = parse(&times, "Europe/Berlin").unwrap();
+                let cron = parse(&expression, "Europe/Berlin").unwrap();
                 // Since the second release, a step in a day field is interpreted as in cron.
                 if year.is_empty() && (*day == "*/15" || weekday == "*/2") {
                     continue;
                 }
                 let period = cron.period(unix_time(now.timestamp())).unwrap();
-                assert_eq!(period.name, last.timestamp().as_millisecond().to_string(), "{times}");
+                assert_eq!(
+                    period.name,
+                    last.timestamp().as_millisecond().to_string(),
+                    "{expression}"
+                );
                 compared += 1;
             }
         }
@@ -400,15 +417,15 @@ mod tests {
         })]
 
         #[test]
-        fn fixed_times_are_those_of_cron_at_every_change(
+        fn fixed_times_match_debian_cron_at_every_dst_change(
             hours in subsequence((0..24).collect::<Vec<i8>>(), 1..6),
             minutes in subsequence((0..60).step_by(5).collect::<Vec<i8>>(), 1..4),
         ) {
-            let times = format!("{} {} * * *", list(&minutes), list(&hours));
+            let expression = format!("{} {} * * *", list(&minutes), list(&hours));
             let day = SignedDuration::from_hours(24);
             let since: Timestamp = "2024-01-01T00:00:00Z".parse().unwrap();
             for name in ZONES {
-                let cron = parse(&times, name).unwrap();
+                let cron = parse(&expression, name).unwrap();
                 let zone = TimeZone::get(name).unwrap();
                 for change in zone.following(since).take(6) {
                     let change = change.timestamp();
@@ -417,8 +434,8 @@ mod tests {
                         let expected = (unix_time(pair[0]), unix_time(pair[1]));
                         let just_before = expected.1.checked_sub(Duration::from_millis(1)).unwrap();
                         for now in [expected.0, (expected.0 + expected.1) / 2, just_before] {
-                            let found = around(&cron, now);
-                            prop_assert_eq!(found, expected, "{} in {} at {:?}", times, name, now);
+                            let found = period_bounds(&cron, now);
+                            prop_assert_eq!(found, expected, "{} {} {:?}", expression, name, now);
                         }
                     }
                 }

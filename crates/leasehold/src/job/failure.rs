@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reason_has_no_url_password() {
+    fn passwords_in_a_reason_are_masked() {
         assert_eq!(
             sanitized("at postgres://app:SEKRET@db:5432/x failed").unwrap(),
             "at postgres://app:***@db:5432/x failed"

@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_job_that_kills_its_runners_at_once_is_listed() {
+    async fn a_job_whose_runners_crash_immediately_is_listed() {
         let client = client();
         let job = client.job("k", Schedule::version("1").unwrap()).unwrap();
         for _ in 0..2 {
@@ -248,18 +248,18 @@ mod tests {
 
     #[cfg(feature = "cron")]
     #[tokio::test(start_paused = true)]
-    async fn a_cron_job_without_a_limit_has_its_whole_period() {
+    async fn a_cron_job_is_overdue_after_a_full_period_by_default() {
         crate::clock::simulate();
         let client = client();
         let job = client.job("k", Schedule::cron("0 3 * * *", "UTC").unwrap()).unwrap();
-        let crate::Begin::Turn(turn) = job.begin().await.unwrap() else { panic!("it is due") };
+        let crate::Begin::Turn(turn) = job.begin().await.unwrap() else { panic!("not due") };
         turn.succeed().await.unwrap();
         let status = client.job_statuses("k").await.unwrap().remove(0);
         assert_eq!(status.overdue_at, Some(status.due_at.unwrap() + Duration::from_hours(24)));
     }
 
     #[tokio::test]
-    async fn another_use_of_the_former_key_breaks_no_list() {
+    async fn reusing_the_legacy_index_key_does_not_break_listing() {
         let client = client();
         client.slots(LEGACY_JOBS.key).unwrap().set(3).await.unwrap();
         assert!(client.jobs("").await.unwrap().is_empty());

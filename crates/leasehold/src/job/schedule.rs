@@ -338,7 +338,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bad_schedules_are_refused() {
+    fn invalid_schedules_are_rejected() {
         for every in [Duration::ZERO, Duration::from_millis(999), Duration::MAX] {
             assert!(Schedule::every(every).is_err(), "{every:?}");
         }
@@ -349,7 +349,7 @@ mod tests {
 
     #[cfg(feature = "cron")]
     #[test]
-    fn cron_goes_by_the_clocks_of_its_zone() {
+    fn cron_uses_its_time_zone() {
         let at = |text: &str| {
             let stamp: jiff::Timestamp = text.parse().unwrap();
             Duration::from_secs(stamp.as_second().try_into().unwrap())
@@ -359,19 +359,19 @@ mod tests {
         assert_eq!(period.begins, Some(at("2026-07-01T01:00:00Z")), "summer time");
         assert_eq!(period.next, Some(at("2026-07-02T01:00:00Z")));
         let period = berlin.period(at("2026-12-01T02:00:00Z")).unwrap();
-        assert_eq!(period.begins, Some(at("2026-12-01T02:00:00Z")), "winter time, on the dot");
-        for (times, zone) in
+        assert_eq!(period.begins, Some(at("2026-12-01T02:00:00Z")), "winter time, at the boundary");
+        for (expression, zone) in
             [("0 3 * *", "UTC"), ("61 * * * *", "UTC"), ("* * * * *", "Nowhere/At")]
         {
-            let error = Schedule::cron(times, zone).unwrap_err();
+            let error = Schedule::cron(expression, zone).unwrap_err();
             assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
         }
     }
 
     #[cfg(feature = "cron")]
     #[test]
-    fn a_refused_cron_expression_gets_a_reason_and_a_cure() {
-        for (times, why, cured) in [
+    fn an_invalid_cron_expression_gets_a_reason_and_a_fix() {
+        for (expression, expected, fixed) in [
             ("0 3 * *", "has 4 fields", "0 3 * * *"),
             ("0 3 30 2 *", "never matches", "0 3 29 2 *"),
             ("0 3 31 4,6 *", "never matches", "0 3 30 4,6 *"),
@@ -385,17 +385,18 @@ mod tests {
             ("@reboot", "@daily", "@daily"),
             ("@every day", "@every 1h30m", "@every 1h30m"),
         ] {
-            let error = Schedule::cron(times, "UTC").unwrap_err().to_string();
-            assert!(error.contains(why) && error.contains(times), "{error}");
-            Schedule::cron(cured, "UTC").unwrap();
+            let error = Schedule::cron(expression, "UTC").unwrap_err().to_string();
+            assert!(error.contains(expected) && error.contains(expression), "{error}");
+            Schedule::cron(fixed, "UTC").unwrap();
         }
     }
 
     #[cfg(feature = "cron")]
     #[test]
-    fn an_expression_may_have_its_zone_or_be_a_period() {
+    fn an_expression_may_set_a_time_zone_or_an_interval() {
         let now = Duration::from_secs(1_800_000_123);
-        let period = |times, zone| Schedule::cron(times, zone).unwrap().period(now).unwrap();
+        let period =
+            |expression, zone| Schedule::cron(expression, zone).unwrap().period(now).unwrap();
         let tokyo = period("0 3 * * *", "Asia/Tokyo");
         assert_eq!(period("CRON_TZ=Asia/Tokyo 0 3 * * *", "UTC"), tokyo);
         assert_eq!(period("TZ=Asia/Tokyo 0 3 * * *", "Asia/Tokyo"), tokyo);

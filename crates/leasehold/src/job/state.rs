@@ -507,20 +507,20 @@ mod tests {
     }
 
     #[test]
-    fn failures_count_within_a_period() {
+    fn failures_are_counted_per_period() {
         let (one, two) = (Period::from(MINUTE, None), Period::from(2 * MINUTE, None));
         let fail = |state: JobState, period| {
             state.begun(period, MINUTE, "o", Fence::new(1)).ended(MINUTE, Outcome::Failure, Some(3))
         };
         let twice = fail(fail(JobState::default(), &one), &one);
         assert_eq!((twice.failures, twice.run().code), (2, Some(3)));
-        assert_eq!(twice.last().ended, Some(MINUTE), "the pause counts from here");
+        assert_eq!(twice.last().ended, Some(MINUTE), "the retry delay starts here");
         assert_eq!(fail(twice, &two).failures, 1);
     }
 
     /// Otherwise a job that exhausts memory would crash one host after another.
     #[test]
-    fn deaths_in_a_row_become_failures() {
+    fn consecutive_crashes_become_a_failure() {
         let begin = |state: JobState, name: &str| {
             state.without_runner().begun(&Period::version(name), MINUTE, "o", Fence::new(1))
         };
@@ -535,12 +535,12 @@ mod tests {
             (dead.last().ok, dead.failures, dead.run().state),
             (Some(false), 1, RunState::Died)
         );
-        assert_eq!(state.run().state, RunState::Running, "it may still run");
+        assert_eq!(state.run().state, RunState::Running, "the runner may still be alive");
         // A new version does not reset the count, because two versions may crash alternately.
         let other = begin(state, "v2");
         assert_eq!((other.failures, other.clone().without_runner().failures), (0, 1));
         let ended = other.ended(MINUTE, Outcome::Interruption, None);
-        assert_eq!(begin(ended, "v2").without_runner().last().ok, None, "the row has ended");
+        assert_eq!(begin(ended, "v2").without_runner().last().ok, None, "the crash count is reset");
     }
 
     #[test]
@@ -566,7 +566,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_state_fits_a_record() {
+    fn the_largest_state_fits_in_a_record() {
         for letter in ["\u{1}", "v"] {
             let mut state = JobState { owner: letter.repeat(1024), ..JobState::default() };
             for n in 100..300_u32 {
@@ -578,14 +578,14 @@ mod tests {
             }
             let record = state.record();
             assert!(record.value().len() <= Record::MAX_BYTES);
-            let forgot = !String::from_utf8_lossy(record.value()).contains(&state.done[0]);
-            assert_eq!(forgot, letter != "v", "only control characters take so much room");
+            let was_trimmed = !String::from_utf8_lossy(record.value()).contains(&state.done[0]);
+            assert_eq!(was_trimmed, letter != "v", "only control characters need trimming");
         }
     }
 
     /// Other software can write such a record, and serializing it must still terminate.
     #[test]
-    fn a_period_as_long_as_a_record_is_forgotten() {
+    fn an_oversized_period_name_is_dropped() {
         let period = "v".repeat(Record::MAX_BYTES);
         let state = JobState { period, ..JobState::default() };
         assert!(state.ended(MINUTE, Outcome::Success, None).record().value().len() < 1000);

@@ -26,7 +26,8 @@ fn queue(callers: &Callers, permits: u32, waits: bool) -> Outcome {
     outcome
 }
 
-fn bring(callers: &Callers, taken: u32) {
+/// Completes the current exchange with `taken` permits from the store.
+fn deliver_permits(callers: &Callers, taken: u32) {
     let mut meter = Meter::new(callers.quota, 0);
     meter.take(10);
     let drawn = Drawn { meter, taken, burst: None };
@@ -38,37 +39,37 @@ fn allowed(mut outcome: Outcome) -> Option<bool> {
 }
 
 #[test]
-fn nobody_overtakes_who_waits_for_more() {
+fn a_small_call_does_not_overtake_a_larger_waiter() {
     let callers = callers();
     let outcomes = [(2, true), (5, true), (1, true), (1, false)]
         .map(|(permits, waits)| queue(&callers, permits, waits));
-    bring(&callers, 4);
+    deliver_permits(&callers, 4);
     assert_eq!(outcomes.map(allowed), [Some(true), None, None, Some(false)]);
     let queue: Vec<u32> = callers.state.lock().queue.iter().map(|caller| caller.permits).collect();
     assert_eq!(queue, [5, 1]);
 }
 
 #[test]
-fn permits_of_a_caller_that_gave_up_go_to_others_once() {
+fn a_cancelled_calls_permits_are_reassigned_once() {
     let callers = callers();
     drop(queue(&callers, 3, true));
     let others = [queue(&callers, 2, false), queue(&callers, 2, false)];
-    bring(&callers, 3);
+    deliver_permits(&callers, 3);
     assert_eq!(others.map(allowed), [Some(true), Some(false)]);
     let now = clock::now();
-    assert!(callers.state.lock().batch.stock(now) <= 1, "three, of which two are spent");
+    assert!(callers.state.lock().batch.stock(now) <= 1, "two of the three permits are spent");
 }
 
 #[test]
-fn nobody_waits_behind_a_caller_that_gave_up() {
+fn a_cancelled_call_does_not_block_the_queue() {
     let callers = callers();
     drop(queue(&callers, 5, true));
     let next = queue(&callers, 1, false);
-    bring(&callers, 3);
+    deliver_permits(&callers, 3);
     assert_eq!(allowed(next), Some(true));
 }
 
-fn away(kind: ErrorKind) -> Error {
+fn store_error(kind: ErrorKind) -> Error {
     Error::new(kind, "limit", "for the test")
 }
 
@@ -78,104 +79,106 @@ fn caller(permits: u32, away: Away) -> (PermitCall, Outcome) {
 }
 
 #[test]
-fn no_more_is_taken_than_those_in_turn_lack() {
+fn only_permits_that_can_be_used_now_are_fetched() {
     let callers = callers();
     let _waiting = [(2, true), (11, true), (1, true)].map(|(n, waits)| queue(&callers, n, waits));
-    assert_eq!(callers.plan().pick(10), 2, "nothing for the calls behind the one that needs more");
-    let began = clock::now();
-    callers.state.lock().batch.keep(began, 2, 2);
-    assert_eq!(callers.plan().pick(10), 0, "the stock is enough for them");
+    assert_eq!(callers.plan().pick(10), 2, "calls behind a blocked call get nothing");
+    let now = clock::now();
+    callers.state.lock().batch.keep(now, 2, 2);
+    assert_eq!(callers.plan().pick(10), 0, "the prefetched permits are enough");
 }
 
 #[test]
-fn a_lost_race_is_no_trouble_and_delays_later_tries() {
+fn a_write_conflict_causes_backoff_but_not_an_outage() {
     let callers = Arc::new(callers());
-    let (tries, waits) = (queue(&callers, 1, false), queue(&callers, 1, true));
+    let (attempt, waiter) = (queue(&callers, 1, false), queue(&callers, 1, true));
     callers.yield_to_others();
-    assert_eq!(allowed(tries), Some(false));
-    assert_eq!(allowed(waits), None, "the call goes on waiting");
+    assert_eq!(allowed(attempt), Some(false));
+    assert_eq!(allowed(waiter), None, "the call should keep waiting");
     assert!(callers.state.lock().outage.is_none() && callers.last_error().is_none());
     // During the backoff, this client does not contact the store.
     for away in [Away::Open, Away::Closed] {
         callers.state.lock().crowd.lost(clock::now() + std::time::Duration::from_mins(1));
         let (caller, _) = caller(1, away);
-        let decision = enqueue(&callers, caller).unwrap().expect("at once").unwrap();
+        let decision = enqueue(&callers, caller).unwrap().expect("an immediate decision").unwrap();
         assert!(!decision.allowed && !decision.alone, "{decision:?}");
         assert!(decision.retry_after > std::time::Duration::from_secs(30));
     }
 }
 
 #[test]
-fn a_try_leaves_the_stock_to_who_waits() {
+fn try_acquire_leaves_prefetched_permits_to_waiters() {
     let callers = Arc::new(callers());
     let _waiting = queue(&callers, 5, true);
-    let began = clock::now();
+    let now = clock::now();
     {
         let mut state = callers.state.lock();
-        state.batch.keep(began, 3, 3);
+        state.batch.keep(now, 3, 3);
         state.served = true;
     }
     let (caller, mut outcome) = caller(1, Away::Closed);
     assert!(enqueue(&callers, caller).unwrap().is_none());
-    assert!(outcome.try_recv().is_err(), "it is in the queue");
+    assert!(outcome.try_recv().is_err(), "the call should be queued");
 }
 
 #[test]
-fn a_full_store_is_away_and_a_corrupt_record_is_not() {
-    assert!(is_outage(&away(ErrorKind::Full)) && is_outage(&away(ErrorKind::Unavailable)));
+fn a_full_store_is_an_outage_but_a_corrupt_record_is_not() {
+    assert!(
+        is_outage(&store_error(ErrorKind::Full)) && is_outage(&store_error(ErrorKind::Unavailable))
+    );
     for kind in [ErrorKind::Corrupt, ErrorKind::Denied, ErrorKind::Invalid] {
-        assert!(!is_outage(&away(kind)), "{kind:?}");
+        assert!(!is_outage(&store_error(kind)), "{kind:?}");
     }
 }
 
 #[test]
-fn a_store_that_is_away_is_not_asked_for_a_while() {
+fn an_outage_delays_the_next_store_request() {
     let callers = callers();
-    callers.fail(&away(ErrorKind::Unavailable));
+    callers.fail(&store_error(ErrorKind::Unavailable));
     let (_, until) = callers.state.lock().outage.clone().unwrap();
-    assert!(until > clock::now(), "for 25 milliseconds at least");
-    callers.state.lock().last_error = Some(away(ErrorKind::Unavailable));
-    bring(&callers, 0);
+    assert!(until > clock::now(), "the backoff is at least 25 ms");
+    callers.state.lock().last_error = Some(store_error(ErrorKind::Unavailable));
+    deliver_permits(&callers, 0);
     assert!(callers.state.lock().outage.is_none() && callers.last_error().is_none());
 }
 
 /// Otherwise a slow log would block all callers.
 #[test]
-fn a_store_that_is_away_is_logged_without_the_lock() {
+fn an_outage_is_logged_without_holding_the_state_lock() {
     let callers = Arc::new(callers());
     let _waiting = queue(&callers, 1, true);
     let unlocked = Arc::new(AtomicBool::new(false));
-    let (looking, result) = (Arc::clone(&callers), Arc::clone(&unlocked));
+    let (observed, result) = (Arc::clone(&callers), Arc::clone(&unlocked));
     let log = tracing_subscriber::fmt().with_writer(move || {
-        result.store(looking.state.try_lock().is_some(), Ordering::Relaxed);
+        result.store(observed.state.try_lock().is_some(), Ordering::Relaxed);
         std::io::sink()
     });
     // With a single subscriber, `tracing` only asks the first thread that logs a message whether it
     // is enabled. That may be another test's thread, which has no subscriber.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
-    let fail = || callers.fail(&away(ErrorKind::Unavailable));
+    let fail = || callers.fail(&store_error(ErrorKind::Unavailable));
     tracing::subscriber::with_default(log.finish(), fail);
-    assert!(unlocked.load(Ordering::Relaxed), "the callers were locked, or nothing was logged");
+    assert!(unlocked.load(Ordering::Relaxed), "the state was locked, or nothing was logged");
 }
 
 #[test]
-fn an_open_limiter_alone_keeps_to_the_burst_and_the_rate() {
+fn failing_open_still_enforces_the_burst_and_rate_locally() {
     let callers = callers();
     let now = clock::now();
-    let alone = |now| {
+    let allows_locally = |now| {
         let (caller, _) = caller(10, Away::Open);
-        let error = away(ErrorKind::Unavailable);
+        let error = store_error(ErrorKind::Unavailable);
         callers.state.lock().decide_locally(now, &caller, &error, 0).unwrap().unwrap().allowed
     };
-    assert!(alone(now) && !alone(now));
+    assert!(allows_locally(now) && !allows_locally(now));
     let hours = std::time::Duration::from_hours;
-    assert!(!alone(now + hours(9)) && alone(now + hours(10)));
+    assert!(!allows_locally(now + hours(9)) && allows_locally(now + hours(10)));
 }
 
 #[test]
-fn without_the_store_the_calls_keep_their_order_too() {
+fn calls_keep_their_order_during_an_outage() {
     let callers = Arc::new(callers());
-    let error = away(ErrorKind::Unavailable);
+    let error = store_error(ErrorKind::Unavailable);
     let until = clock::now() + std::time::Duration::from_hours(10);
     callers.state.lock().outage = Some((error, until));
     let full = || Meter::new(callers.quota, clock::now().as_nanos());
@@ -184,14 +187,14 @@ fn without_the_store_the_calls_keep_their_order_too() {
     let (mut waits, waiting) = caller(8, Away::Open);
     waits.waits = true;
     callers.state.lock().queue.push_back(waits);
-    let (tries, _) = caller(1, Away::Open);
+    let (attempt, _) = caller(1, Away::Open);
     callers.state.lock().served = true;
-    let decision = enqueue(&callers, tries).unwrap().expect("at once").unwrap();
+    let decision = enqueue(&callers, attempt).unwrap().expect("an immediate decision").unwrap();
     assert!(!decision.allowed, "six permits are left, but another call waits for eight");
     // The local meter refills before the next store retry.
-    let NextStep::WaitUntil(next) = callers.next() else { panic!("the call waits") };
+    let NextStep::WaitUntil(next) = callers.next() else { panic!("the call should wait") };
     assert!(next < until, "{next:?} is not before {until:?}");
     callers.state.lock().alone = full();
-    assert!(matches!(callers.next(), NextStep::End), "nobody waits any more");
+    assert!(matches!(callers.next(), NextStep::End), "the queue should be empty");
     assert_eq!(allowed(waiting), Some(true));
 }

@@ -380,7 +380,7 @@ mod tests {
 
     const SECOND: Duration = Duration::from_secs(1);
 
-    fn found(slowest: Duration, ahead_micros: i64) -> Examination {
+    fn examination(slowest: Duration, ahead_micros: i64) -> Examination {
         let mut server = Examined::new("h:1");
         let trip = server.round_trip.insert(RoundTrip::default());
         (trip.exchanges, trip.min, trip.median, trip.max) = (8, slowest, slowest, slowest);
@@ -393,28 +393,28 @@ mod tests {
     }
 
     fn severity(slowest: Duration, timing: Timing) -> (Severity, Option<String>) {
-        let mut found = found(slowest, 0);
+        let mut found = examination(slowest, 0);
         check_latency(timing, &mut found);
         (found.findings[0].severity, found.findings[0].change.clone())
     }
 
     #[test]
-    fn a_ttl_is_compared_with_the_time_of_a_request() {
+    fn the_ttl_is_checked_against_request_latency() {
         let timing = Timing::new(30 * SECOND).unwrap();
         assert_eq!(severity(Duration::from_millis(1), timing), (Severity::Fine, None));
-        let (bad, change) = severity(2 * SECOND, timing);
-        assert_eq!(bad, Severity::Warning);
+        let (level, change) = severity(2 * SECOND, timing);
+        assert_eq!(level, Severity::Warning);
         assert!(change.unwrap().starts_with("--ttl 72s"));
-        let given_up = timing.patience();
-        assert_eq!(severity(given_up, timing).0, Severity::Danger);
-        let just_before = given_up.saturating_sub(Duration::from_nanos(1));
+        let timeout = timing.patience();
+        assert_eq!(severity(timeout, timing).0, Severity::Danger);
+        let just_before = timeout.saturating_sub(Duration::from_nanos(1));
         assert_eq!(severity(just_before, timing).0, Severity::Warning);
         // Renewing more often does not shorten the request timeout.
-        let often = Timing::custom(30 * SECOND, Some(SECOND), None, None).unwrap();
-        assert_eq!(severity(SECOND, often).0, Severity::Fine);
+        let frequent = Timing::custom(30 * SECOND, Some(SECOND), None, None).unwrap();
+        assert_eq!(severity(SECOND, frequent).0, Severity::Fine);
         // The recommended TTL must pass the check.
-        let advised = Timing::new(72 * SECOND).unwrap();
-        assert_eq!(severity(2 * SECOND, advised).0, Severity::Fine);
+        let recommended = Timing::new(72 * SECOND).unwrap();
+        assert_eq!(severity(2 * SECOND, recommended).0, Severity::Fine);
         // A long grace period leaves less time than the renewal timeout.
         let tight = Timing::custom(30 * SECOND, None, None, Some(16 * SECOND)).unwrap();
         assert_eq!(severity(Duration::from_millis(1100), tight).0, Severity::Danger);
@@ -424,33 +424,35 @@ mod tests {
     fn a_lock_whose_ttl_is_too_short_is_a_warning() {
         let lock = |key: &str, delay| {
             let ttl = Some(30 * SECOND);
-            let mut seen = Experience { holds: 1, held: 100 * SECOND, ttl, ..Default::default() };
-            seen.delays.add(delay);
-            (Key::new(key).unwrap(), seen)
+            let mut experience =
+                Experience { holds: 1, held: 100 * SECOND, ttl, ..Default::default() };
+            experience.delays.add(delay);
+            (Key::new(key).unwrap(), experience)
         };
-        let judge = |locks: &[(Key, Experience)]| {
+        let check = |locks: &[(Key, Experience)]| {
             let mut found = Examination::default();
             check_ttls(locks, SECOND, &mut found);
             found.findings
         };
-        assert!(judge(&[lock("fine", Duration::from_millis(10))]).is_empty());
+        assert!(check(&[lock("fine", Duration::from_millis(10))]).is_empty());
         let found =
-            judge(&[lock("fine", SECOND), lock("k", 20 * SECOND), lock("l", 7200 * SECOND)]);
+            check(&[lock("fine", SECOND), lock("k", 20 * SECOND), lock("l", 7200 * SECOND)]);
         let [Finding { severity: Severity::Warning, says, .. }] = &found[..] else {
             panic!("{found:?}")
         };
-        let named = r#": "k" (now 30s, recommended 120s), "l" (now 30s, no TTL is long enough)."#;
-        assert!(says.ends_with(named), "{says}");
+        let expected =
+            r#": "k" (now 30s, recommended 120s), "l" (now 30s, no TTL is long enough)."#;
+        assert!(says.ends_with(expected), "{says}");
     }
 
     #[test]
-    fn only_a_refusal_is_harmless_during_a_quarantine() {
+    fn a_quarantine_explains_a_rejection_but_not_a_loss() {
         let lost = interference("was lost before its renewal");
         let mut found = Examination::default();
         assert_eq!(explain(rejected(), &found).severity, Severity::Danger);
         found.add(Finding::note("quarantine", "The server restarted."));
         assert_eq!(explain(rejected(), &found).severity, Severity::Note);
-        assert_eq!(explain(lost.into(), &found).severity, Severity::Danger, "another fault");
+        assert_eq!(explain(lost.into(), &found).severity, Severity::Danger, "a loss is unrelated");
     }
 
     #[cfg(feature = "redlock")]
@@ -470,28 +472,28 @@ mod tests {
         assert_eq!(severity(Vote::Granted), Severity::Note);
         assert_eq!(severity(quarantined()), Severity::Note);
         // The error's wording must not matter.
-        let refused = Vote::Failed("it does not vote for 9s".to_owned());
-        assert_eq!(severity(refused), Severity::Danger);
+        let failed = Vote::Failed("it does not vote for 9s".to_owned());
+        assert_eq!(severity(failed), Severity::Danger);
         assert_eq!(severity(Vote::Silent(SECOND)), Severity::Danger);
     }
 
     #[test]
-    fn the_slowest_step_counts_wherever_it_was_measured() {
+    fn the_latency_check_uses_the_slowest_measurement() {
         let timing = Timing::new(SECOND).unwrap();
         let quick = Duration::from_millis(1);
-        let mut found = found(quick, 0);
+        let mut found = examination(quick, 0);
         let slow = Duration::from_millis(180);
         found.probe.insert(Probe::default()).renew = slow;
         check_latency(timing, &mut found);
-        assert_eq!(found.worst(), Severity::Danger, "given up after 172 ms");
+        assert_eq!(found.worst(), Severity::Danger, "the request timeout is 172 ms");
         // An occasional slow response is less serious than a slow server.
-        let mut rarely = super::tests::found(quick, 0);
-        rarely.servers[0].round_trip.insert(RoundTrip::default()).max = slow;
-        check_latency(timing, &mut rarely);
-        assert_eq!(rarely.worst(), Severity::Warning);
-        let mut nothing = Examination::default();
-        check_latency(timing, &mut nothing);
-        assert!(nothing.findings.is_empty());
+        let mut rarely_slow = examination(quick, 0);
+        rarely_slow.servers[0].round_trip.insert(RoundTrip::default()).max = slow;
+        check_latency(timing, &mut rarely_slow);
+        assert_eq!(rarely_slow.worst(), Severity::Warning);
+        let mut empty = Examination::default();
+        check_latency(timing, &mut empty);
+        assert!(empty.findings.is_empty());
     }
 
     #[test]
@@ -507,7 +509,7 @@ mod tests {
             (-3_100_000, Severity::Warning),
             (i64::MIN, Severity::Warning),
         ] {
-            let mut found = found(Duration::ZERO, ahead);
+            let mut found = examination(Duration::ZERO, ahead);
             check_clocks(timing, &mut found);
             assert_eq!(found.worst(), severity, "{ahead}: {found:?}");
             assert_eq!(found.findings[0].server.as_deref(), Some("h:1"));

@@ -103,14 +103,14 @@ mod tests {
 
     /// Older releases did not record losses or recoveries.
     #[test]
-    fn the_experience_of_an_older_version_can_be_read() {
+    fn statistics_from_an_older_release_can_be_read() {
         let old = r#"{"holds":2,"held_ms":9,"lengths":[2],"delays":[1],"ttl_ms":null}"#;
         let seen = Experience::from(serde_json::from_str::<StoredExperience>(old).unwrap());
         assert_eq!((seen.holds, seen.losses, seen.recoveries), (2, 0, 0));
     }
 
     #[tokio::test]
-    async fn a_full_list_drops_the_keys_that_came_first() {
+    async fn a_full_index_drops_its_oldest_keys() {
         let client = Client::builder().store(Memory::new()).build().unwrap();
         let key = |number: usize| format!("{number:0400}");
         // The index fits 40 keys of this length.
@@ -120,7 +120,9 @@ mod tests {
         let listed = client.experiences("").await.unwrap();
         let first = 50 - listed.len();
         assert!((10..20).contains(&first), "{first}");
-        assert!(listed.iter().zip(first..).all(|((listed, _), came)| listed.as_str() == key(came)));
+        assert!(
+            listed.iter().zip(first..).all(|((listed, _), number)| listed.as_str() == key(number))
+        );
         assert_eq!(client.experiences(&key(49)).await.unwrap().len(), 1);
     }
 }

@@ -16,7 +16,7 @@ fn end(id: u64, state: HoldState) -> StoredHold {
 const NOW: u64 = 1_800_000_010_000;
 
 #[test]
-fn a_release_may_be_written_before_its_beginning() {
+fn a_release_may_be_recorded_before_its_acquisition() {
     let mut history = StoredHistory::default();
     history.add(end(1, HoldState::Released), false, false);
     history.add(end(2, HoldState::Lost), false, false);
@@ -26,26 +26,26 @@ fn a_release_may_be_written_before_its_beginning() {
 }
 
 #[test]
-fn the_most_certain_end_counts_in_any_order() {
+fn the_most_certain_end_state_wins_in_any_order() {
     use HoldState::{Broken, Died, Lost, Released};
-    for (one, other, counts) in
+    for (one, other, expected) in
         [(Lost, Broken, Broken), (Lost, Released, Released), (Died, Lost, Lost)]
     {
         for states in [[one, other], [other, one]] {
-            let mut known = hold(1, HoldState::Held);
+            let mut merged = hold(1, HoldState::Held);
             for state in states {
-                known.merge(end(1, state), false);
+                merged.merge(end(1, state), false);
             }
-            assert_eq!(known.state, counts, "{states:?}");
+            assert_eq!(merged.state, expected, "{states:?}");
         }
     }
-    let mut known = hold(1, Released);
-    known.merge(hold(1, Lost), true);
-    assert_eq!(known.state, Lost, "the guard has the answer of the store");
+    let mut merged = hold(1, Released);
+    merged.merge(hold(1, Lost), true);
+    assert_eq!(merged.state, Lost, "the guard's report reflects the store's response");
 }
 
 #[test]
-fn a_long_reader_stays_beside_many_short_ones() {
+fn a_long_read_hold_is_kept_among_many_short_ones() {
     let reader = |id, state| StoredHold { share: Some((1, u32::MAX)), ..hold(id, state) };
     let mut history = StoredHistory::default();
     history.add(reader(0, HoldState::Held), true, false);
@@ -56,13 +56,13 @@ fn a_long_reader_stays_beside_many_short_ones() {
     assert_eq!((history.holds[0].id, history.holds[1].id, history.left_out), (0, 151, 150));
     history.add(hold(200, HoldState::Released), true, false);
     history.expire(NOW);
-    assert_eq!(history.holds[0].id, 151, "a writer proves the end of the reader");
+    assert_eq!(history.holds[0].id, 151, "a later writer proves that the reader is gone");
     history.expire(NOW + HOLD_RETENTION_MS);
     assert_eq!((history.holds.len(), history.left_out), (0, 201));
 }
 
 #[test]
-fn hostile_texts_take_no_hold_and_no_run_away() {
+fn long_strings_are_truncated_instead_of_dropping_entries() {
     for letter in ["n", "ü", "\u{1}"] {
         let (mut history, text) = (StoredHistory::default(), letter.repeat(1024 / letter.len()));
         for id in 0..60 {
@@ -84,7 +84,7 @@ fn hostile_texts_take_no_hold_and_no_run_away() {
 }
 
 #[test]
-fn all_writers_together_write_once_a_second() {
+fn writes_are_limited_to_one_per_second_across_writers() {
     let (mut history, mut writes) = (StoredHistory::default(), 0);
     for now in (NOW..NOW + 600_000).step_by(10) {
         if history.write_delay(now).is_zero() {
@@ -97,13 +97,13 @@ fn all_writers_together_write_once_a_second() {
 }
 
 #[test]
-fn the_longest_keys_have_names_of_their_own() {
+fn the_longest_keys_get_distinct_record_names() {
     let [one, other] = ["a", "b"].map(|end| Key::new(&("€".repeat(170) + end)).unwrap());
     assert_ne!(name(&one).unwrap(), name(&other).unwrap());
 }
 
 #[test]
-fn a_run_of_an_older_release_needs_its_recorded_hold() {
+fn an_older_releases_run_is_a_gap_until_its_hold_is_recorded() {
     let mut history = StoredHistory::default();
     let held = hold(1, HoldState::Released);
     history.add_run(StoredRun { fence: held.fence.unwrap(), began: 7, ..StoredRun::default() });

@@ -326,41 +326,41 @@ mod tests {
 
     /// Long enough that no lease or quantum expires during a test.
     const LONG: Duration = Duration::from_mins(10);
-    const PATIENCE: Duration = Duration::from_secs(30);
+    const TIMEOUT: Duration = Duration::from_secs(30);
 
     fn mutex(store: &Memory) -> Lock {
         let client = Client::builder().store(store.clone()).ttl(LONG).quantum(LONG);
         client.build().unwrap().mutex("k").unwrap()
     }
 
-    async fn waiting(lock: &Lock) -> Pin<Box<impl Future<Output = Result<Guard>>>> {
+    async fn start_waiting(lock: &Lock) -> Pin<Box<impl Future<Output = Result<Guard>>>> {
         let mut locking = Box::pin(lock.lock());
         assert!(poll!(&mut locking).is_pending());
         locking
     }
 
     #[tokio::test]
-    async fn a_hold_that_its_next_task_never_saw_is_released() {
+    async fn a_hold_handed_to_a_cancelled_task_is_released() {
         let store = Memory::new();
         let (ours, other) = (mutex(&store), mutex(&store));
         let guard = ours.lock().await.unwrap();
-        let next = waiting(&ours).await;
+        let next = start_waiting(&ours).await;
         drop(guard);
         drop(next);
-        timeout(PATIENCE, other.lock()).await.expect("the hold stayed").unwrap().check().unwrap();
+        timeout(TIMEOUT, other.lock()).await.expect("the hold leaked").unwrap().check().unwrap();
     }
 
     #[tokio::test]
-    async fn a_claim_that_its_next_task_never_saw_is_given_up() {
+    async fn a_claim_handed_to_a_cancelled_task_is_withdrawn() {
         let store = Memory::new();
         let (ours, other) = (mutex(&store), mutex(&store));
         // Open the session first, so that a single poll queues a claim.
         ours.lock().await.unwrap().release().await.unwrap();
         let guard = other.lock().await.unwrap();
-        let (first, next) = (waiting(&ours).await, waiting(&ours).await);
+        let (first, next) = (start_waiting(&ours).await, start_waiting(&ours).await);
         drop(first);
         drop(next);
         guard.release().await.unwrap();
-        timeout(PATIENCE, other.lock()).await.expect("the claim stayed").unwrap().check().unwrap();
+        timeout(TIMEOUT, other.lock()).await.expect("the claim leaked").unwrap().check().unwrap();
     }
 }

@@ -176,7 +176,7 @@ mod tests {
 
     use super::*;
 
-    fn watched() -> Arc<ConcurrencyLimit> {
+    fn watched_limit() -> Arc<ConcurrencyLimit> {
         clock::simulate();
         let limit = Arc::new(ConcurrencyLimit::default());
         let watching = Arc::clone(&limit);
@@ -185,100 +185,101 @@ mod tests {
     }
 
     /// Returns the peak concurrency when latency grows up to `longest` times [`HEALTHY_LATENCY`].
-    async fn most_at_once(longest: u32) -> u64 {
-        let (limit, now, most) = (watched(), AtomicU64::new(0), AtomicU64::new(0));
+    async fn peak_concurrency(longest: u32) -> u64 {
+        let (limit, in_flight, peak) = (watched_limit(), AtomicU64::new(0), AtomicU64::new(0));
         let count = 4 * u32::try_from(MAX_IN_FLIGHT).unwrap();
         join_all((1..=count).map(async |number| {
             let permit = limit.permit().await;
-            most.fetch_max(now.fetch_add(1, Ordering::Relaxed) + 1, Ordering::Relaxed);
+            peak.fetch_max(in_flight.fetch_add(1, Ordering::Relaxed) + 1, Ordering::Relaxed);
             // sleep: simulates a slow store.
             sleep(HEALTHY_LATENCY * longest * number / count).await;
-            now.fetch_sub(1, Ordering::Relaxed);
+            in_flight.fetch_sub(1, Ordering::Relaxed);
             drop(permit);
         }))
         .await;
-        most.into_inner()
+        peak.into_inner()
     }
 
     /// A slow store that got all requests at once would respond after their deadlines, and the
     /// claims would retry forever.
     #[tokio::test(start_paused = true)]
-    async fn a_slow_store_gets_no_more_requests() {
-        assert_eq!(most_at_once(8).await, MAX_IN_FLIGHT as u64);
+    async fn a_slow_store_does_not_raise_the_limit() {
+        assert_eq!(peak_concurrency(8).await, MAX_IN_FLIGHT as u64);
     }
 
     /// A claim may need several requests, which the server handles in arrival order, so the first
     /// claims hold their permits for a long time. Admitting ever more claims would overload the
     /// store.
     #[tokio::test(start_paused = true)]
-    async fn a_store_that_answers_late_gets_few_more_requests() {
-        const EACH: Duration = Duration::from_millis(1);
-        let (limit, now, most) = (watched(), AtomicU64::new(0), AtomicU64::new(0));
+    async fn a_backlogged_store_gets_few_extra_requests() {
+        const SERVICE_TIME: Duration = Duration::from_millis(1);
+        let (limit, in_flight, peak) = (watched_limit(), AtomicU64::new(0), AtomicU64::new(0));
         let free_at = Mutex::new(clock::now());
         join_all((0..8 * MAX_IN_FLIGHT).map(async |_| {
             let permit = limit.permit().await;
-            most.fetch_max(now.fetch_add(1, Ordering::Relaxed) + 1, Ordering::Relaxed);
+            peak.fetch_max(in_flight.fetch_add(1, Ordering::Relaxed) + 1, Ordering::Relaxed);
             for _ in 0..2 {
-                let answered = {
+                let responds_at = {
                     let mut free_at = free_at.lock();
-                    *free_at = clock::now().max(*free_at) + EACH;
+                    *free_at = clock::now().max(*free_at) + SERVICE_TIME;
                     *free_at
                 };
-                clock::sleep_until(answered).await;
+                clock::sleep_until(responds_at).await;
             }
-            now.fetch_sub(1, Ordering::Relaxed);
+            in_flight.fetch_sub(1, Ordering::Relaxed);
             limit.record_response(&permit);
         }))
         .await;
-        let most = most.into_inner();
-        assert!(most < 4 * MAX_IN_FLIGHT as u64, "{most} claims asked at the same time");
+        let peak = peak.into_inner();
+        assert!(peak < 4 * MAX_IN_FLIGHT as u64, "{peak} claims were in flight at once");
     }
 
     #[tokio::test(start_paused = true)]
-    async fn requests_that_hang_hold_up_no_others() {
-        let limit = watched();
+    async fn hung_requests_do_not_block_others() {
+        let limit = watched_limit();
         let _hanging = join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())).await;
         let later =
             timeout(HEALTHY_LATENCY * 3 / 2, join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())));
-        later.await.expect("a whole new round begins soon");
+        later.await.expect("a full set of new permits should be issued soon");
     }
 
     /// A response must reset the stall timeout even while permits are free. Otherwise a lightly
     /// loaded client would be slow to detect the next outage.
     #[tokio::test(start_paused = true)]
-    async fn an_answer_ends_the_patience_with_a_slow_store() {
-        let limit = watched();
+    async fn a_response_resets_the_stall_timeout() {
+        let limit = watched_limit();
         let _hanging = join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())).await;
-        let answered = limit.permit().await;
-        limit.record_response(&answered);
-        drop(answered);
+        let completed = limit.permit().await;
+        limit.record_response(&completed);
+        drop(completed);
         let _hanging_later = join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())).await;
         let _permit = timeout(HEALTHY_LATENCY * 3 / 2, limit.permit())
             .await
-            .expect("a new round begins soon");
+            .expect("new permits should be issued soon");
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_calm_time_is_no_reason_for_more_patience() {
-        let limit = watched();
+    async fn idle_time_does_not_increase_the_stall_timeout() {
+        let limit = watched_limit();
         // sleep: instant on the simulated clock.
         sleep(MAX_STALL_TIMEOUT * 8).await;
         let _hanging = join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())).await;
         let _permit = timeout(HEALTHY_LATENCY * 3 / 2, limit.permit())
             .await
-            .expect("a new round begins soon");
+            .expect("new permits should be issued soon");
     }
 
     /// If only the oldest waiting claim had a timer, not polling it would block the whole client.
     #[tokio::test(start_paused = true)]
-    async fn a_waiting_claim_that_nobody_polls_holds_up_no_others() {
-        let limit = watched();
+    async fn an_unpolled_claim_does_not_block_others() {
+        let limit = watched_limit();
         let _hanging = join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())).await;
         // Reset the task's cooperative budget.
         tokio::task::yield_now().await;
         let mut unpolled = Box::pin(limit.permit());
         assert!(poll!(&mut unpolled).is_pending());
-        let _permit =
-            timeout(HEALTHY_LATENCY * 2, limit.permit()).await.expect("a new round begins");
+        let _permit = timeout(HEALTHY_LATENCY * 2, limit.permit())
+            .await
+            .expect("new permits should be issued");
     }
 }

@@ -401,30 +401,30 @@ mod tests {
 
     /// A stale grant notification may still be in transit after the store has recovered.
     #[test]
-    fn a_prompt_answer_does_not_end_the_doubt_about_messages() {
-        let asked = Moment::ORIGIN + TTL;
-        for (answered, is_doubtful) in [(asked, false), (asked + TTL, true)] {
-            let entry = entry(asked);
-            entry.record_first_request(asked);
+    fn a_prompt_response_does_not_clear_the_doubtful_state() {
+        let sent = Moment::ORIGIN + TTL;
+        for (received, is_doubtful) in [(sent, false), (sent + TTL, true)] {
+            let entry = entry(sent);
+            entry.record_first_request(sent);
             for _ in 0..2 {
-                entry.set_entered(answered, Some(answered));
+                entry.set_entered(received, Some(received));
                 assert_eq!(entry.is_doubtful(), is_doubtful);
             }
         }
     }
 
     #[test]
-    fn a_loss_is_told_to_the_present_task_and_no_other() {
+    fn only_the_current_task_is_notified_of_a_loss() {
         let entry = entry(Moment::ORIGIN);
-        let former = entry.lost();
+        let previous = entry.lost();
         entry.change_owner();
-        let present = entry.lost();
+        let current = entry.lost();
         entry.lose();
-        assert!(present.is_cancelled() && !former.is_cancelled());
+        assert!(current.is_cancelled() && !previous.is_cancelled());
     }
 
     #[test]
-    fn a_task_that_waits_only_after_the_loss_is_told_at_once() {
+    fn a_signal_requested_after_the_loss_is_already_cancelled() {
         let entry = entry(Moment::ORIGIN);
         entry.lose();
         assert!(entry.lost().is_cancelled());
@@ -438,7 +438,7 @@ mod tests {
 
     /// A process may have 100,000 holds, and a signal takes over 100 bytes.
     #[tokio::test]
-    async fn a_hold_has_no_signal_until_somebody_waits_for_its_loss() {
+    async fn the_loss_signal_is_allocated_lazily() {
         let client = crate::Client::open("memory:").unwrap();
         let guard = client.mutex("k").unwrap().lock().await.unwrap();
         guard.check().unwrap();

@@ -291,7 +291,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hold_of_billions_of_tasks_is_followed_by_usual_requests() {
+    fn reservation_sizes_are_clamped_and_do_not_overflow() {
         assert_eq!(fences_to_reserve(0, || u32::MAX), MAX_RESERVED_FENCES);
         assert_eq!(fences_to_reserve(u32::MAX, || 0), MAX_RESERVED_FENCES);
         assert_eq!(fences_to_reserve(0, || 100), 125);

@@ -88,12 +88,12 @@ mod tests {
     use leasehold_store::error::ErrorKind;
 
     #[tokio::test(start_paused = true)]
-    async fn a_slow_store_is_worth_a_warning_once_in_a_while() {
+    async fn slow_response_warnings_are_rate_limited() {
         clock::simulate();
         let log = OutageLog::new("begins", "ends");
-        let error = Error::new(ErrorKind::Unavailable, "renew", "no answer");
-        let warns = |fails: fn(&OutageLog, &Error)| {
-            fails(&log, &error);
+        let error = Error::new(ErrorKind::Unavailable, "renew", "no response");
+        let warns = |record: fn(&OutageLog, &Error)| {
+            record(&log, &error);
             let did_warn = log.has_warned.load(Ordering::Relaxed);
             assert!(log.last().is_some());
             log.record_success();
@@ -102,7 +102,7 @@ mod tests {
         };
         assert!(warns(OutageLog::record_slow_response));
         assert!(!warns(OutageLog::record_slow_response));
-        assert!(warns(OutageLog::record_failure), "a failure is always told");
+        assert!(warns(OutageLog::record_failure), "a failure is always logged");
         tokio::time::advance(SLOW_WARNING_INTERVAL).await;
         assert!(warns(OutageLog::record_slow_response));
     }

@@ -500,7 +500,7 @@ mod tests {
     }
 
     #[test]
-    fn a_task_that_is_dropped_late_removes_no_later_waiter() {
+    fn dropping_a_task_late_does_not_remove_a_later_waiter() {
         let (queues, key) = queues_and_key();
         let two_tasks = || {
             let position = queues.start(&key, Share::MUTEX).unwrap();
@@ -518,10 +518,10 @@ mod tests {
     }
 
     #[test]
-    fn a_seat_that_is_dropped_late_removes_no_later_claim() {
+    fn dropping_a_position_late_does_not_remove_a_later_claim() {
         let (queues, key) = queues_and_key();
         let position = queues.start(&key, Share::MUTEX).unwrap();
-        // A lingering hold can be released before its seat is dropped.
+        // A lingering hold can be released before its position is dropped.
         position.change(|tasks, ticket| tasks.queue.end(ticket));
         assert!(!queues.is_in_use());
 
@@ -532,7 +532,7 @@ mod tests {
 
     /// A client may hold 100,000 keys, each with its own queue.
     #[test]
-    fn the_queue_of_a_key_is_small() {
+    fn a_keys_queue_is_small() {
         let size = size_of::<KeyTasks>();
         assert!(size <= 192, "{size} bytes");
     }

@@ -308,7 +308,7 @@ mod tests {
 
     /// On a busy key, waiting for later releases too would make a try-lock time out.
     #[tokio::test]
-    async fn a_try_waits_for_no_later_release() {
+    async fn try_lock_does_not_wait_for_later_releases() {
         let (abandoned, key) = (AbandonedClaims::default(), Key::new("k").unwrap());
         let claim = |id| Claim::exclusive(ClaimId::from_random(id), key.clone(), Note::default());
         let [first, later] = [[1; 16], [2; 16]].map(claim);

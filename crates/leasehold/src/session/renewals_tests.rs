@@ -43,7 +43,7 @@ fn settings() -> Settings {
     }
 }
 
-fn work(session: &SessionId, sent: Moment) -> SessionTask {
+fn session_task(session: &SessionId, sent: Moment) -> SessionTask {
     let shared = Shared::new(Arc::new(Memory::new()), settings());
     shared.state.lock().open = Some(OpenSession::new(session.clone(), sent));
     SessionTask::new(Arc::new(shared))
@@ -58,97 +58,97 @@ fn extended(session: &SessionId, sent: Moment) -> RenewalResult {
 /// A renewal for an old session may be sent after a new one has opened. Its response must not
 /// extend the new session, whose claims would then trust their lease for too long.
 #[test]
-fn a_renewal_of_an_older_session_extends_no_other() {
+fn an_old_sessions_renewal_does_not_extend_the_new_one() {
     let (older, newer) = (SessionId::new("older"), SessionId::new("newer"));
     let opened = clock::now();
-    let mut work = work(&newer, opened);
+    let mut task = session_task(&newer, opened);
     let later = opened + TTL / 2;
     for renewed in [Ok(Renewed::Extended { lost: Vec::new() }), Ok(Renewed::Ended)] {
         let outcome = BatchResult { sent: later, batch: Vec::new(), renewed, is_in_flight: false };
         let session = older.clone();
-        work.renewed(RenewalResult { session, sent: later, outcomes: vec![outcome] });
-        let open = work.shared.state.lock().open.clone().expect("the newer one goes on");
+        task.renewed(RenewalResult { session, sent: later, outcomes: vec![outcome] });
+        let open = task.shared.state.lock().open.clone().expect("the new session is open");
         assert_eq!((open.id, open.sent), (newer.clone(), opened));
     }
-    work.renewed(extended(&newer, later));
-    assert_eq!(work.shared.state.lock().open.clone().expect("it goes on").sent, later);
+    task.renewed(extended(&newer, later));
+    assert_eq!(task.shared.state.lock().open.clone().expect("the session is open").sent, later);
 }
 
 /// If the store reports a loss during a renewal, the response may predate the loss. The session
 /// must renew again immediately, not after a third of the TTL.
 #[test]
-fn a_message_during_a_renewal_causes_another_renewal() {
+fn a_notification_during_a_renewal_triggers_another() {
     let session = SessionId::new("session");
-    let mut work = work(&session, clock::now());
+    let mut task = session_task(&session, clock::now());
     for disturbed in [true, false] {
-        work.due = Some(clock::now());
-        work.tick(clock::now());
-        assert!(work.renewal.is_some(), "a renewal is under way");
+        task.due = Some(clock::now());
+        task.tick(clock::now());
+        assert!(task.renewal.is_some(), "a renewal should be in flight");
         if disturbed {
-            work.renew_now();
+            task.renew_now();
         }
-        work.renewed(extended(&session, clock::now()));
-        let due = work.due.expect("the session goes on");
-        assert_eq!(due <= clock::now(), disturbed, "the next renewal comes at once");
+        task.renewed(extended(&session, clock::now()));
+        let due = task.due.expect("a renewal is scheduled");
+        assert_eq!(due <= clock::now(), disturbed, "only a notification should renew immediately");
     }
 }
 
 /// A client that drops many guards sends commands constantly. It must still detect a broken lock
 /// before the next renewal.
 #[tokio::test]
-async fn a_message_of_the_store_does_not_wait_for_the_orders() {
-    let began = clock::now();
-    let shared = work(&SessionId::new("session"), began).shared;
+async fn store_notifications_do_not_wait_behind_commands() {
+    let start = clock::now();
+    let shared = session_task(&SessionId::new("session"), start).shared;
     let session = shared.store.open(&shared.settings.terms).await.unwrap();
-    shared.state.lock().open = Some(OpenSession::new(session.clone(), began));
+    shared.state.lock().open = Some(OpenSession::new(session.clone(), start));
     let id = random::claim_id().unwrap();
     let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
     shared.store.enter(&session, &claim, Enter::Try).await.unwrap();
     assert!(shared.store.revoke(&claim.key, &claim.id).await.unwrap());
-    let (commands, taken) = unbounded_channel();
+    let (commands, receiver) = unbounded_channel();
     // The first command makes the task listen, and the second stops it.
     commands.send(Command::Reschedule).unwrap();
     commands.send(Command::Close).unwrap();
-    run(Arc::clone(&shared), taken).await;
-    assert!(shared.is_disturbed_since(began));
+    run(Arc::clone(&shared), receiver).await;
+    assert!(shared.is_disturbed_since(start));
 }
 
 /// A loss wakes tasks and writes to the log. With the session locked, a slow log would block all of
 /// the client's tasks.
 #[test]
-fn a_loss_is_told_without_the_lock_of_the_session() {
-    struct Looks(Arc<Shared>, AtomicBool);
-    impl Wake for Looks {
+fn a_loss_is_signaled_without_holding_the_session_lock() {
+    struct LockProbe(Arc<Shared>, AtomicBool);
+    impl Wake for LockProbe {
         fn wake(self: Arc<Self>) {
             self.1.store(self.0.state.try_lock().is_some(), Ordering::Relaxed);
         }
     }
     let (session, opened) = (SessionId::new("session"), clock::now());
-    let mut work = work(&session, opened);
+    let mut task = session_task(&session, opened);
     let claim =
         Claim::exclusive(random::claim_id().unwrap(), Key::new("k").unwrap(), Note::default());
-    let (id, timing) = (claim.id, &work.shared.settings.timing);
+    let (id, timing) = (claim.id, &task.shared.settings.timing);
     let entry = Arc::new(Entry::new(claim, session.clone(), opened, timing));
-    work.shared.state.lock().entries.insert(Arc::clone(&entry));
-    let looks = Arc::new(Looks(Arc::clone(&work.shared), AtomicBool::new(false)));
+    task.shared.state.lock().entries.insert(Arc::clone(&entry));
+    let probe = Arc::new(LockProbe(Arc::clone(&task.shared), AtomicBool::new(false)));
     let mut lost = Box::pin(entry.lost().cancelled_owned());
-    let waker = Waker::from(Arc::clone(&looks));
+    let waker = Waker::from(Arc::clone(&probe));
     assert!(lost.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
     let renewed = Ok(Renewed::Extended { lost: vec![id] });
     let outcome = BatchResult { sent: opened, batch: vec![entry], renewed, is_in_flight: false };
-    work.renewed(RenewalResult { session, sent: opened, outcomes: vec![outcome] });
-    assert!(looks.1.load(Ordering::Relaxed), "the session was locked, or there was no wake-up");
+    task.renewed(RenewalResult { session, sent: opened, outcomes: vec![outcome] });
+    assert!(probe.1.load(Ordering::Relaxed), "the session was locked, or there was no wake-up");
 }
 
 /// Some stores renew in several batches. If one fails, the renewal is retried.
 #[test]
-fn a_renewal_that_failed_in_part_is_noted_when_it_succeeds() {
+fn a_partly_failed_renewal_is_recorded_once_it_succeeds() {
     let session = SessionId::new("session");
     let opened = clock::now();
-    let mut work = work(&session, opened);
+    let mut task = session_task(&session, opened);
     let id = random::claim_id().unwrap();
     let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
-    let entry = Arc::new(Entry::new(claim, session.clone(), opened, &work.shared.settings.timing));
+    let entry = Arc::new(Entry::new(claim, session.clone(), opened, &task.shared.settings.timing));
     entry.set_held();
     let batch = |renewed| BatchResult {
         sent: opened,
@@ -157,49 +157,49 @@ fn a_renewal_that_failed_in_part_is_noted_when_it_succeeds() {
         is_in_flight: false,
     };
     let done = || batch(Ok(Renewed::Extended { lost: Vec::new() }));
-    let failed = || batch(Err(Error::new(ErrorKind::Unavailable, "renew", "no answer")));
+    let failed = || batch(Err(Error::new(ErrorKind::Unavailable, "renew", "no response")));
     for outcomes in [vec![done(), failed()], vec![done(), done()]] {
-        work.due = Some(clock::now());
-        work.tick(clock::now());
-        work.renewed(RenewalResult { session: session.clone(), sent: opened, outcomes });
+        task.due = Some(clock::now());
+        task.tick(clock::now());
+        task.renewed(RenewalResult { session: session.clone(), sent: opened, outcomes });
     }
-    let seen = work.shared.renewals.lock();
-    assert_eq!((seen.delays.count(), seen.recoveries), (1, 1));
+    let stats = task.shared.renewals.lock();
+    assert_eq!((stats.delays.count(), stats.recoveries), (1, 1));
 }
 
 /// A claim that enters during a renewal is in no batch, but shares the session's lease. It must be
 /// extended too, or it could expire before the next renewal.
 #[test]
-fn a_renewal_extends_a_claim_that_entered_meanwhile() {
+fn a_renewal_extends_a_claim_submitted_while_in_flight() {
     let session = SessionId::new("session");
     let opened = clock::now();
-    let mut work = work(&session, opened);
+    let mut task = session_task(&session, opened);
     let key = Key::new("k").unwrap();
     let claim = Claim::exclusive(random::claim_id().unwrap(), key, Note::default());
-    let timing = Arc::clone(&work.shared.settings.timing);
+    let timing = Arc::clone(&task.shared.settings.timing);
     let entry = Arc::new(Entry::new(claim, session.clone(), opened, &timing));
     entry.set_entered(opened, None);
-    work.shared.state.lock().entries.insert(Arc::clone(&entry));
+    task.shared.state.lock().entries.insert(Arc::clone(&entry));
     let sent = opened + TTL / 3;
     // The second response belongs to an older renewal, and changes nothing.
     for sent in [sent, opened] {
-        work.renewed(extended(&session, sent));
+        task.renewed(extended(&session, sent));
     }
     assert_eq!(entry.lease_lost_at(), Lease::new(sent, *timing).lost_at());
 }
 
 /// The missing response might have reported the claim as lost.
 #[test]
-fn a_renewal_extends_no_claim_whose_batch_failed() {
+fn a_renewal_does_not_extend_claims_in_a_failed_batch() {
     let (session, opened) = (SessionId::new("session"), clock::now());
-    let mut work = work(&session, opened);
-    let timing = Arc::clone(&work.shared.settings.timing);
+    let mut task = session_task(&session, opened);
+    let timing = Arc::clone(&task.shared.settings.timing);
     let [done, failed] = ["done", "failed"].map(|key| {
         let (id, key) = (random::claim_id().unwrap(), Key::new(key).unwrap());
         let claim = Claim::exclusive(id, key, Note::default());
         let entry = Arc::new(Entry::new(claim, session.clone(), opened, &timing));
         entry.set_entered(opened, None);
-        work.shared.state.lock().entries.insert(Arc::clone(&entry));
+        task.shared.state.lock().entries.insert(Arc::clone(&entry));
         entry
     });
     let sent = opened + TTL / 3;
@@ -211,9 +211,9 @@ fn a_renewal_extends_no_claim_whose_batch_failed() {
     };
     let outcomes = vec![
         batch(&done, Ok(Renewed::Extended { lost: Vec::new() })),
-        batch(&failed, Err(Error::new(ErrorKind::Unavailable, "renew", "no answer"))),
+        batch(&failed, Err(Error::new(ErrorKind::Unavailable, "renew", "no response"))),
     ];
-    work.renewed(RenewalResult { session, sent, outcomes });
+    task.renewed(RenewalResult { session, sent, outcomes });
     let lost_at = [sent, opened].map(|sent| Lease::new(sent, *timing).lost_at());
     assert_eq!([done.lease_lost_at(), failed.lease_lost_at()], lost_at);
 }
@@ -221,40 +221,40 @@ fn a_renewal_extends_no_claim_whose_batch_failed() {
 /// A lost hold is released at its deadline. If a late response moved that deadline, the holder
 /// could overlap with the next one.
 #[test]
-fn a_late_answer_gives_a_lost_holder_no_more_time() {
+fn a_late_response_does_not_extend_a_lost_hold() {
     let (session, opened) = (SessionId::new("session"), clock::now());
-    let mut work = work(&session, opened);
+    let mut task = session_task(&session, opened);
     let key = Key::new("k").unwrap();
     let claim = Claim::exclusive(random::claim_id().unwrap(), key, Note::default());
-    let entry = Entry::new(claim, session.clone(), opened, &work.shared.settings.timing);
+    let entry = Entry::new(claim, session.clone(), opened, &task.shared.settings.timing);
     let entry = Arc::new(entry);
     entry.set_entered(opened, None);
     entry.set_held();
-    work.shared.state.lock().entries.insert(Arc::clone(&entry));
+    task.shared.state.lock().entries.insert(Arc::clone(&entry));
     let deadline = entry.deadline();
     // The renewal is sent in time, but its response arrives after the loss.
     let sent = opened + TTL / 2;
-    work.lose_overdue(entry.lease_lost_at());
+    task.lose_overdue(entry.lease_lost_at());
     assert!(entry.is_lost());
     let renewed = Ok(Renewed::Extended { lost: Vec::new() });
     let outcome =
         BatchResult { sent, batch: vec![Arc::clone(&entry)], renewed, is_in_flight: false };
-    work.renewed(RenewalResult { session, sent, outcomes: vec![outcome] });
+    task.renewed(RenewalResult { session, sent, outcomes: vec![outcome] });
     assert_eq!(entry.deadline(), deadline);
 }
 
 /// A renewal that succeeds for other claims does not prove that the store still has this one.
 #[test]
-fn a_claim_in_line_asks_again_with_its_own_deadline() {
+fn a_queued_claim_keeps_its_own_deadline_on_retry() {
     let (session, opened) = (SessionId::new("session"), clock::now());
     let handle = Handle::new(Arc::new(Memory::new()), settings());
     let (timing, renewed) = (&handle.settings().timing, opened + TTL / 3);
     handle.shared.state.lock().open = Some(OpenSession::new(session.clone(), renewed));
-    for (stands_in_line, sent) in [(false, renewed), (true, opened)] {
+    for (is_queued, sent) in [(false, renewed), (true, opened)] {
         let key = Key::new("k").unwrap();
         let claim = Claim::exclusive(random::claim_id().unwrap(), key, Note::default());
         let entry = Arc::new(Entry::new(claim, session.clone(), opened, timing));
-        if stands_in_line {
+        if is_queued {
             entry.set_entered(opened, None);
         }
         handle.extend_to_session(std::slice::from_ref(&entry));
@@ -265,7 +265,7 @@ fn a_claim_in_line_asks_again_with_its_own_deadline() {
 /// Two tasks find no session, and one starts opening after the other has finished. Replacing the
 /// first session would lose its holds after a TTL.
 #[tokio::test]
-async fn a_late_attempt_replaces_no_open_session() {
+async fn a_late_open_does_not_replace_an_open_session() {
     let handle = Handle::new(Arc::new(Memory::new()), settings());
     let first = handle.open().await.unwrap();
     open(Arc::clone(&handle.shared), handle.commands.downgrade()).await.unwrap();
@@ -274,7 +274,7 @@ async fn a_late_attempt_replaces_no_open_session() {
 
 /// After a session with a detached hold expires, the next session must still be closed on shutdown.
 #[tokio::test]
-async fn a_detached_hold_does_not_count_for_the_next_session() {
+async fn the_detached_flag_does_not_carry_over_to_a_new_session() {
     let handle = Handle::new(Arc::new(Memory::new()), settings());
     let older = handle.open().await.unwrap();
     handle.shared.state.lock().detached = true;
@@ -292,37 +292,37 @@ async fn a_detached_hold_does_not_count_for_the_next_session() {
 /// Writing a job's last record may take seconds, during which other holds could pass their
 /// deadlines without a loss signal.
 #[tokio::test]
-async fn a_session_that_ends_loses_its_holds_at_once() {
+async fn a_closing_session_signals_its_losses_immediately() {
     let (session, opened) = (SessionId::new("session"), clock::now());
-    let mut work = work(&session, opened);
+    let mut task = session_task(&session, opened);
     let key = Key::new("k").unwrap();
     let claim = Claim::exclusive(random::claim_id().unwrap(), key, Note::default());
-    let entry = Arc::new(Entry::new(claim, session, opened, &work.shared.settings.timing));
-    work.shared.state.lock().entries.insert(Arc::clone(&entry));
-    work.writing.spawn(pending());
+    let entry = Arc::new(Entry::new(claim, session, opened, &task.shared.settings.timing));
+    task.shared.state.lock().entries.insert(Arc::clone(&entry));
+    task.writing.spawn(pending());
     let (_, commands) = unbounded_channel();
-    let mut ending = Box::pin(work.finish(commands));
-    assert!(futures::poll!(&mut ending).is_pending(), "it waits for the record");
+    let mut finishing = Box::pin(task.finish(commands));
+    assert!(futures::poll!(&mut finishing).is_pending(), "it should wait for the record write");
     assert!(entry.lost().is_cancelled());
 }
 
 /// The error must not say `5.166666666s`.
 #[tokio::test(start_paused = true)]
-async fn an_error_rounds_the_time_without_an_answer() {
-    let shared = work(&SessionId::new("session"), clock::now()).shared;
-    let answer = shared.with_short_timeout("renew", pending::<Result<()>>()).await;
-    let error = answer.unwrap_err().to_string();
+async fn a_timeout_error_rounds_its_duration() {
+    let shared = session_task(&SessionId::new("session"), clock::now()).shared;
+    let result = shared.with_short_timeout("renew", pending::<Result<()>>()).await;
+    let error = result.unwrap_err().to_string();
     assert!(error.contains("no response within 5.2s"), "{error}");
 }
 
 /// With 100,000 capped holds, neither a grant nor an expired cap can afford a full scan.
 #[test]
-fn a_capped_hold_costs_no_walk_through_the_others() {
+fn max_hold_does_not_scan_all_holds() {
     const HOLDS: u64 = 1000;
     let session = SessionId::new("session");
     let opened = clock::now();
-    let mut work = work(&session, opened);
-    let timing = Arc::clone(&work.shared.settings.timing);
+    let mut task = session_task(&session, opened);
+    let timing = Arc::clone(&task.shared.settings.timing);
     let cap = |hold: u64| opened + Duration::from_millis(hold) + timing.grace();
     let mut entries = Vec::new();
     for hold in 1..=HOLDS {
@@ -330,32 +330,32 @@ fn a_capped_hold_costs_no_walk_through_the_others() {
         let claim = Claim::exclusive(random::claim_id().unwrap(), key, Note::default());
         let entry = Arc::new(Entry::new(claim, session.clone(), opened, &timing));
         entry.set_entered(opened, None);
-        let mut state = work.shared.state.lock();
+        let mut state = task.shared.state.lock();
         state.entries.insert(Arc::clone(&entry));
         state.entries.cap(&entry, cap(hold));
         drop(state);
-        work.take(Command::CheckLossAt(entry.lease_lost_at()));
+        task.take(Command::CheckLossAt(entry.lease_lost_at()));
         entries.push(entry);
     }
-    assert_eq!(work.next_wake(), Some(opened + Duration::from_millis(1)));
+    assert_eq!(task.next_wake(), Some(opened + Duration::from_millis(1)));
     // A released hold's cap no longer applies.
-    work.shared.state.lock().entries.remove(&entries[0].claim.id);
+    task.shared.state.lock().entries.remove(&entries[0].claim.id);
     for hold in 1..=HOLDS {
         let lost = || entries.iter().filter(|entry| entry.lost().is_cancelled()).count() as u64;
-        assert_eq!(lost(), (hold - 1).saturating_sub(1), "at the cap of one, only that is lost");
-        work.tick(opened + Duration::from_millis(hold));
+        assert_eq!(lost(), (hold - 1).saturating_sub(1), "only holds past their cap are lost");
+        task.tick(opened + Duration::from_millis(hold));
     }
-    assert_eq!(work.next_wake(), work.next_loss, "no cap is left");
-    let walks = work.shared.state.lock().entries.walks.load(Ordering::Relaxed);
-    assert_eq!(walks, 0, "each is a walk through all holds");
+    assert_eq!(task.next_wake(), task.next_loss, "no cap is left");
+    let walks = task.shared.state.lock().entries.walks.load(Ordering::Relaxed);
+    assert_eq!(walks, 0, "all holds were scanned");
 }
 
 /// A store with a batch size of two that counts renewals and never responds.
 #[derive(Debug, Default)]
-struct Silent(AtomicUsize);
+struct HangingStore(AtomicUsize);
 
 #[async_trait]
-impl Store for Silent {
+impl Store for HangingStore {
     fn guarantees(&self) -> Guarantees {
         let mut guarantees = Guarantees::new(Timing::MIN_TTL, LeaseScope::Session);
         guarantees.renew_batch = 2;
@@ -396,17 +396,17 @@ impl Store for Silent {
     }
 }
 
-impl Examine for Silent {}
+impl Examine for HangingStore {}
 
-impl fmt::Display for Silent {
+impl fmt::Display for HangingStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("silent:")
     }
 }
 
 /// Creates a task whose next renewal has twice as many batches as may be in flight.
-fn with_many_holds() -> (Arc<Silent>, SessionTask) {
-    let (store, session) = (Arc::new(Silent::default()), SessionId::new("session"));
+fn with_many_holds() -> (Arc<HangingStore>, SessionTask) {
+    let (store, session) = (Arc::new(HangingStore::default()), SessionId::new("session"));
     let shared = Arc::new(Shared::new(store.clone(), settings()));
     let opened = clock::now();
     shared.state.lock().open = Some(OpenSession::new(session.clone(), opened));
@@ -421,21 +421,23 @@ fn with_many_holds() -> (Arc<Silent>, SessionTask) {
 }
 
 #[tokio::test]
-async fn a_renewal_of_many_holds_has_few_requests_under_way() {
-    let (store, mut work) = with_many_holds();
-    work.begin_renewal();
-    assert!(futures::poll!(work.renewal.as_mut().unwrap()).is_pending());
+async fn renewals_limit_the_number_of_batches_in_flight() {
+    let (store, mut task) = with_many_holds();
+    task.begin_renewal();
+    assert!(futures::poll!(task.renewal.as_mut().unwrap()).is_pending());
     assert_eq!(store.0.load(Ordering::Relaxed), CONCURRENT_BATCHES);
 }
 
 /// If later batches waited for earlier ones to time out, renewing 100,000 holds would take several
 /// TTLs.
 #[tokio::test(start_paused = true)]
-async fn batches_that_hang_hold_up_no_others() {
-    let (store, mut work) = with_many_holds();
-    let patience = work.shared.settings.timing.patience();
-    work.begin_renewal();
-    let renewing = work.renewal.take().unwrap();
-    tokio::time::timeout(patience * 3 / 2, renewing).await.expect("all were sent soon");
+async fn hung_batches_do_not_block_later_ones() {
+    let (store, mut task) = with_many_holds();
+    let request_timeout = task.shared.settings.timing.patience();
+    task.begin_renewal();
+    let renewing = task.renewal.take().unwrap();
+    tokio::time::timeout(request_timeout * 3 / 2, renewing)
+        .await
+        .expect("all batches should be sent promptly");
     assert_eq!(store.0.load(Ordering::Relaxed), 2 * CONCURRENT_BATCHES);
 }

@@ -300,8 +300,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_store_has_the_option_prefix() {
-        for example in BUILT_IN.iter().flat_map(|kind| kind.examples) {
+    fn every_store_supports_the_prefix_option() {
+        for example in BUILT_IN.iter().flat_map(|descriptor| descriptor.examples) {
             let url = format!("{example}?prefix=app%2Flocks:");
             let store = connect(&url).unwrap_or_else(|error| panic!("{url}: {error}"));
             assert!(store.to_string().ends_with("prefix=app/locks%3A"), "{store}");
@@ -309,43 +309,53 @@ mod tests {
     }
 
     #[test]
-    fn a_descriptor_agrees_with_its_store() {
-        for kind in BUILT_IN {
-            let of_examples = kind.examples.iter().filter_map(|url| url.split(':').next());
-            assert_eq!(of_examples.collect::<Vec<_>>(), kind.schemes, "{}", kind.name);
-            assert!(kind.proxied.iter().all(|(scheme, _)| kind.has_scheme(scheme)));
-            let example = kind.examples[0];
-            assert_eq!(connect(example).unwrap().guarantees().properties, kind.properties);
-            for option in kind.options {
-                let refusal = connect(&format!("{example}?{option}=1")).err();
-                let said = refusal.map(|error| error.to_string()).unwrap_or_default();
-                assert!(!said.contains("is unknown"), "{option}: {said}");
+    fn each_descriptor_matches_its_store() {
+        for descriptor in BUILT_IN {
+            let example_schemes =
+                descriptor.examples.iter().filter_map(|url| url.split(':').next());
+            assert_eq!(
+                example_schemes.collect::<Vec<_>>(),
+                descriptor.schemes,
+                "{}",
+                descriptor.name
+            );
+            assert!(descriptor.proxied.iter().all(|(scheme, _)| descriptor.has_scheme(scheme)));
+            let example = descriptor.examples[0];
+            assert_eq!(connect(example).unwrap().guarantees().properties, descriptor.properties);
+            for option in descriptor.options {
+                let failure = connect(&format!("{example}?{option}=1")).err();
+                let message = failure.map(|error| error.to_string()).unwrap_or_default();
+                assert!(!message.contains("is unknown"), "{option}: {message}");
             }
         }
     }
 
     #[test]
-    fn a_build_without_a_store_names_its_feature() {
-        for kind in &BUILT_IN[1..] {
-            for scheme in kind.schemes.iter().chain(kind.aliases) {
-                assert_eq!(feature_of(scheme), Some((kind.schemes[0], true)), "{scheme}");
+    fn a_missing_store_names_its_cargo_feature() {
+        for descriptor in &BUILT_IN[1..] {
+            for scheme in descriptor.schemes.iter().chain(descriptor.aliases) {
+                assert_eq!(feature_of(scheme), Some((descriptor.schemes[0], true)), "{scheme}");
             }
         }
         for (names, is_built) in FEATURES {
             let url = format!("shard:memory:,{}://h", names[names.len() - 1]);
             assert_eq!(missing_feature(&url), (!is_built).then_some(names[0]));
-            let said = connect(&url).err().map(|error| error.to_string()).unwrap_or_default();
-            assert_eq!(said.contains(&format!("the `{}` feature", names[0])), !is_built, "{said}");
+            let message = connect(&url).err().map(|error| error.to_string()).unwrap_or_default();
+            assert_eq!(
+                message.contains(&format!("the `{}` feature", names[0])),
+                !is_built,
+                "{message}"
+            );
         }
     }
 
     #[test]
-    fn a_scheme_is_registered_once() {
+    fn a_scheme_can_only_be_registered_once() {
         let open: Opener = |_| Ok(Arc::new(Memory::new()));
         register(Descriptor::new("Mine", &["mine"], open)).unwrap();
         assert!(connect("mine:?prefix=a").unwrap().to_string().ends_with("prefix=a"));
         assert!(connect("nosuch:").unwrap_err().to_string().contains("mine, shard"));
-        for (schemes, says) in [
+        for (schemes, expected) in [
             (&["mine"][..], "is already registered"),
             (&["memory"], "is already registered"),
             (&["shard"], "is already registered"),
@@ -353,29 +363,29 @@ mod tests {
             (&[], "has no scheme"),
         ] {
             let error = register(Descriptor::new("Other", schemes, open)).unwrap_err();
-            assert!(error.to_string().contains(says), "{error}");
+            assert!(error.to_string().contains(expected), "{error}");
         }
-        assert!(connect("yours:").is_err(), "a refusal registers nothing");
+        assert!(connect("yours:").is_err(), "a failed call should register nothing");
     }
 
     /// The list must include `shard`, and mark `memory` as being for tests.
     #[test]
-    fn an_unknown_scheme_is_answered_with_the_known_ones() {
-        let said = connect("nosuch://h").unwrap_err().to_string();
-        assert!(said.ends_with("shard, and memory for single-process tests"), "{said}");
+    fn an_unknown_scheme_error_lists_the_known_schemes() {
+        let message = connect("nosuch://h").unwrap_err().to_string();
+        assert!(message.ends_with("shard, and memory for single-process tests"), "{message}");
     }
 
     #[tokio::test]
-    async fn all_stores_name_themselves_and_requests_alike() {
+    async fn all_stores_format_names_and_errors_consistently() {
         let id = ClaimId::from_random([1; 16]);
         let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
         let hex = "0123456789abcdef";
-        let schemes = BUILT_IN[1..].iter().flat_map(|kind| kind.schemes).copied();
+        let schemes = BUILT_IN[1..].iter().flat_map(|descriptor| descriptor.schemes).copied();
         // These URLs contain no keys, so their drivers would search for credentials.
         let schemes = schemes.filter(|scheme| !["gs", "az"].contains(scheme));
         for scheme in schemes.filter(|scheme| !scheme.contains('+')) {
             // Nothing listens at these addresses. Session IDs follow each store's format.
-            let (place, session) = match scheme {
+            let (address, session) = match scheme {
                 "sqlite" => ("/dev/null/locks.db", hex.repeat(2)),
                 "redis" | "rediss" => ("//127.0.0.1:1", format!("{}.30000.", hex.repeat(2))),
                 "redlock" | "redlocks" => {
@@ -389,26 +399,26 @@ mod tests {
                 _ => ("//127.0.0.1:1", hex.repeat(2)),
             };
             let (store, session) =
-                (connect(&format!("{scheme}:{place}")).unwrap(), SessionId::new(&session));
-            let shown = format!("{store:?}");
-            assert!(shown.ends_with(&format!("({store})")), "{shown}");
-            let roll = std::slice::from_ref(&claim);
-            for (answer, says) in [
+                (connect(&format!("{scheme}:{address}")).unwrap(), SessionId::new(&session));
+            let debug = format!("{store:?}");
+            assert!(debug.ends_with(&format!("({store})")), "{debug}");
+            let claims = std::slice::from_ref(&claim);
+            for (result, expected) in [
                 (store.inspect(&claim.key).await.map(drop), "could not inspect \"k\" at "),
-                (store.renew(&session, roll).await.map(drop), "could not renew the session at "),
+                (store.renew(&session, claims).await.map(drop), "could not renew the session at "),
                 (store.leave(&session, &claim).await.map(drop), "could not release \"k\" at "),
             ] {
                 // Register stores renew each key separately.
-                let said = answer.unwrap_err().to_string();
-                let said = said.replace("renew \"k\"", "renew the session");
-                assert!(said.starts_with(says), "{said}");
+                let message = result.unwrap_err().to_string();
+                let message = message.replace("renew \"k\"", "renew the session");
+                assert!(message.starts_with(expected), "{message}");
             }
         }
     }
 
     #[cfg(feature = "redis")]
     #[test]
-    fn valkey_is_another_name_of_redis() {
+    fn valkey_is_an_alias_for_redis() {
         for rest in [
             "://h",
             "s://h/2",
@@ -416,9 +426,9 @@ mod tests {
             "+sentinel://h/group",
             "s+cluster://h?prefix=a",
         ] {
-            let shown =
+            let display =
                 |name: &str| connect(&format!("{name}{rest}")).map(|store| store.to_string());
-            assert_eq!(shown("valkey").unwrap(), shown("redis").unwrap());
+            assert_eq!(display("valkey").unwrap(), display("redis").unwrap());
         }
         assert_eq!(connect("valkeyx://h").unwrap_err().kind(), ErrorKind::Unsupported);
     }

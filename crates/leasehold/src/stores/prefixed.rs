@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn the_prefix_is_taken_out_of_a_url() {
+    fn the_prefix_option_is_split_from_the_url() {
         for (url, rest, prefix) in [
             ("redis://h", "redis://h", None),
             ("redis://h?timeout=1s", "redis://h?timeout=1s", None),
@@ -293,17 +293,20 @@ mod tests {
         for url in ["a:?prefix=", "a:?prefix=%00", "a:?prefix=%FF", "a:?prefix=a&prefix=b"] {
             let error = parts(url).unwrap_err();
             assert_eq!(error.kind(), ErrorKind::Invalid, "{url}");
-            let said = error.to_string();
-            assert!(said.contains("`prefix` is") || said.contains("`prefix` must be"), "{said}");
+            let message = error.to_string();
+            assert!(
+                message.contains("`prefix` is") || message.contains("`prefix` must be"),
+                "{message}"
+            );
         }
     }
 
     /// The write condition must use the prefixed key, because most stores compare it.
     #[tokio::test]
-    async fn a_record_is_written_under_a_hold() {
+    async fn a_write_conditional_on_a_hold_uses_the_prefix() {
         let client = crate::Client::open("memory:?prefix=app/").unwrap();
-        let office = client.election("office").unwrap();
-        let leader = office.try_campaign("me").await.unwrap();
+        let election = client.election("office").unwrap();
+        let leader = election.try_campaign("me").await.unwrap();
         assert!(leader.is_some_and(|leader| leader.check().is_ok()));
     }
 }

@@ -178,7 +178,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn holds_with_the_longest_keys_are_named_in_several_parts() {
+    fn a_notice_with_long_keys_is_split_into_parts() {
         let key = |number: u8| Key::new(&format!("{number:>512}")).unwrap();
         let holds: Vec<_> = (0..20).map(|n| NamedHold::new(&key(n), Fence::new(7), None)).collect();
         let id = ClaimId::from_random([9; 16]);

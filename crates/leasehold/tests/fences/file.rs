@@ -1,4 +1,4 @@
-//! Files.
+//! Fenced writes to files.
 
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
@@ -26,7 +26,7 @@ impl Resource for Report {
 
     async fn write(&self, hold: &Fence, value: &str) -> Result<(), String> {
         file::write(&self.0, *hold, value.as_bytes()).map_err(|error| {
-            let stale = error.stale_fence().expect("nothing else goes wrong here");
+            let stale = error.stale_fence().expect("only a stale token should fail");
             assert_eq!(error.kind(), ErrorKind::Stale);
             stale.to_string()
         })
@@ -39,11 +39,11 @@ impl Resource for Report {
 
 #[cfg(feature = "sqlite")]
 #[test]
-fn a_holder_that_was_paused_past_its_lease_is_refused() {
+fn a_holder_paused_past_its_lease_is_rejected() {
     let start = || {
-        let home = tempfile::tempdir().unwrap();
-        let [lock, file] = ["locks.db", "report"].map(|name| home.path().join(name));
-        (home, format!("sqlite:{}", lock.display()), file.display().to_string())
+        let directory = tempfile::tempdir().unwrap();
+        let [lock, file] = ["locks.db", "report"].map(|name| directory.path().join(name));
+        (directory, format!("sqlite:{}", lock.display()), file.display().to_string())
     };
     a_paused_holder_is_refused::<Report, _>(&test_name!(), start, "it has already seen");
 }
@@ -54,18 +54,18 @@ fn append(path: &Path, token: u64) -> std::io::Result<()> {
 }
 
 #[test]
-fn what_several_processes_write_never_decreases() {
+fn accepted_tokens_never_decrease_across_processes() {
     if let Some(task) = worker::task() {
         let (seed, path) = task.split_once(' ').unwrap();
         for token in numbers(seed.parse().unwrap(), 100).take(60) {
-            let done =
+            let result =
                 file::guarded(Path::new(path), Fence::new(token), |path| append(path, token));
-            assert!(done.is_ok() || done.is_err_and(|error| error.kind() == ErrorKind::Stale));
+            assert!(result.is_ok() || result.is_err_and(|error| error.kind() == ErrorKind::Stale));
         }
         return;
     }
-    let home = tempfile::tempdir().unwrap();
-    let log = home.path().join("log");
+    let directory = tempfile::tempdir().unwrap();
+    let log = directory.path().join("log");
     let start = |seed| Worker::start(&test_name!(), &format!("{seed} {}", log.display()));
     let workers: Vec<Worker> = (1..=4).map(start).collect();
     workers.into_iter().for_each(Worker::finish);
@@ -76,17 +76,18 @@ fn what_several_processes_write_never_decreases() {
 }
 
 #[test]
-fn a_kill_loses_nothing_that_was_acknowledged() {
+fn acknowledged_writes_survive_a_kill() {
     if let Some(path) = worker::task() {
-        let first = file::greatest(Path::new(&path)).unwrap().map_or(1, |seen| seen.get() + 1);
+        let first =
+            file::greatest(Path::new(&path)).unwrap().map_or(1, |greatest| greatest.get() + 1);
         for token in first.. {
             let contents = format!("{token}\n").repeat(2000);
             file::write(Path::new(&path), Fence::new(token), contents.as_bytes()).unwrap();
             worker::say(&token.to_string());
         }
     }
-    let home = tempfile::tempdir().unwrap();
-    let path = home.path().join("report");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("report");
     for round in 0..12 {
         let mut writer = Worker::start(&test_name!(), path.to_str().unwrap());
         let mut acknowledged: u64 = 0;
@@ -94,12 +95,15 @@ fn a_kill_loses_nothing_that_was_acknowledged() {
             acknowledged = writer.line().parse().unwrap();
         }
         writer.kill();
-        let seen = file::greatest(&path).unwrap().expect("it wrote").get();
-        assert!(seen >= acknowledged, "{seen} {acknowledged}");
+        let greatest = file::greatest(&path).unwrap().expect("a token should be stored").get();
+        assert!(greatest >= acknowledged, "{greatest} {acknowledged}");
         let text = fs::read_to_string(&path).unwrap();
         let written: u64 = text.lines().next().unwrap().parse().unwrap();
-        assert!((acknowledged..=seen).contains(&written), "{acknowledged} {written} {seen}");
-        assert_eq!(text, format!("{written}\n").repeat(2000), "half a file");
+        assert!(
+            (acknowledged..=greatest).contains(&written),
+            "{acknowledged} {written} {greatest}"
+        );
+        assert_eq!(text, format!("{written}\n").repeat(2000), "the file is partially written");
         let error = file::write(&path, Fence::new(acknowledged - 1), b"stale").unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Stale);
     }

@@ -1,4 +1,4 @@
-//! HTTP: the layer before an axum router, over real sockets.
+//! `FenceLayer` in front of an axum router, tested over real sockets.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-/// The written values with their fences.
+/// The values that the handler received, each with its fencing token.
 type Written = Arc<Mutex<Vec<(u64, String)>>>;
 
 fn app(layer: FenceLayer, written: Written) -> Router {
@@ -33,7 +33,7 @@ fn app(layer: FenceLayer, written: Written) -> Router {
         .layer(layer)
 }
 
-/// Serves until the runtime ends. Returns the address.
+/// Serves the app until the runtime shuts down, and returns its address.
 async fn serve(layer: FenceLayer, written: Written) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -41,8 +41,8 @@ async fn serve(layer: FenceLayer, written: Written) -> String {
     address
 }
 
-/// The status, the head and the body of an answer.
-async fn ask(
+/// Sends a request, and returns the response's status, headers and body.
+async fn send(
     address: &str,
     method: &str,
     path: &str,
@@ -59,9 +59,9 @@ async fn ask(
     );
     let mut stream = TcpStream::connect(address).await.unwrap();
     stream.write_all(request.as_bytes()).await.unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await.unwrap();
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).await.unwrap();
+    let (head, body) = response.split_once("\r\n\r\n").unwrap();
     let status = head.split(' ').nth(1).unwrap().parse().unwrap();
     (status, head.to_lowercase(), body.to_owned())
 }
@@ -83,35 +83,35 @@ impl Resource for Service {
 
     async fn write(&self, hold: &u64, value: &str) -> Result<(), String> {
         let fence = hold.to_string();
-        let (status, _, body) = ask(&self.address, "PUT", "/jobs/42", &[&fence], value).await;
+        let (status, _, body) = send(&self.address, "PUT", "/jobs/42", &[&fence], value).await;
         if status == 200 { Ok(()) } else { Err(format!("{status} {body}")) }
     }
 
     async fn read(&self) -> String {
-        ask(&self.address, "GET", "/jobs/42", &[], "").await.2
+        send(&self.address, "GET", "/jobs/42", &[], "").await.2
     }
 }
 
 #[test]
-fn a_holder_that_was_paused_past_its_lease_is_refused() {
+fn a_holder_paused_past_its_lease_is_rejected() {
     let start = || {
         assert!(worker::task().is_none());
-        let home = tempfile::tempdir().unwrap();
-        let ledger = Arc::new(SqliteLedger::open(&home.path().join("fences.db")).unwrap());
+        let directory = tempfile::tempdir().unwrap();
+        let ledger = Arc::new(SqliteLedger::open(&directory.path().join("fences.db")).unwrap());
         let runtime = tokio::runtime::Runtime::new().unwrap();
         let address = runtime.block_on(serve(FenceLayer::new(ledger), Written::default()));
-        let lock = format!("sqlite:{}", home.path().join("locks.db").display());
-        ((home, runtime), lock, address)
+        let lock = format!("sqlite:{}", directory.path().join("locks.db").display());
+        ((directory, runtime), lock, address)
     };
     a_paused_holder_is_refused::<Service, _>(&test_name!(), start, "412");
 }
 
 #[tokio::test]
-async fn what_is_refused_is_a_problem_document() {
+async fn rejections_are_problem_documents() {
     let written = Written::default();
     let layer = FenceLayer::new(Arc::new(MemoryLedger::new(1)));
     let address = serve(layer, Arc::clone(&written)).await;
-    let put = async |path, fences: &[&str]| ask(&address, "PUT", path, fences, "v").await;
+    let put = async |path, fences: &[&str]| send(&address, "PUT", path, fences, "v").await;
     assert_eq!(put("/jobs/42", &["34"]).await.0, 200);
     assert_eq!(put("/jobs/42", &["34"]).await.0, 200);
 
@@ -135,35 +135,35 @@ async fn what_is_refused_is_a_problem_document() {
         ("/jobs/42", &["34;a=b"], 400),
         // The query does not change the resource.
         ("/jobs/42?again=1", &["33"], 412),
-        // The ledger has no room for another resource.
+        // The ledger is full, so it cannot track another resource.
         ("/jobs/43", &["1"], 503),
     ] {
-        let (found, _, body) = put(path, fences).await;
+        let (actual, _, body) = put(path, fences).await;
         let problem: Value = serde_json::from_str(&body).unwrap();
-        assert_eq!((found, &problem["status"]), (status, &json!(status)), "{path} {fences:?}");
+        assert_eq!((actual, &problem["status"]), (status, &json!(status)), "{path} {fences:?}");
     }
-    assert_eq!(written.lock().unwrap().len(), 2, "what was refused did not get through");
-    // A reader needs no fence.
-    assert_eq!(ask(&address, "GET", "/jobs/42", &[], "").await.2, "v");
-    assert_eq!(ask(&address, "GET", "/free", &["x"], "").await.0, 200);
+    assert_eq!(written.lock().unwrap().len(), 2, "a rejected request reached the handler");
+    // Reads do not need a fencing token.
+    assert_eq!(send(&address, "GET", "/jobs/42", &[], "").await.2, "v");
+    assert_eq!(send(&address, "GET", "/free", &["x"], "").await.0, 200);
 }
 
-/// A ledger whose disk is gone.
+/// A ledger that always fails, as if its disk were gone.
 #[derive(Debug)]
-struct Broken;
+struct FailingLedger;
 
 #[async_trait]
-impl Ledger for Broken {
+impl Ledger for FailingLedger {
     async fn advance(&self, _: &str, _: Fence) -> Result<(), Error> {
         Err(Error::new(ErrorKind::Unavailable, "record a fencing token", "/secret is gone"))
     }
 }
 
 #[tokio::test]
-async fn a_ledger_that_fails_lets_nothing_through_and_says_no_more() {
+async fn a_ledger_error_rejects_the_write_and_hides_details() {
     let written = Written::default();
-    let address = serve(FenceLayer::new(Arc::new(Broken)), Arc::clone(&written)).await;
-    let (status, _, body) = ask(&address, "PUT", "/jobs/42", &["34"], "v").await;
+    let address = serve(FenceLayer::new(Arc::new(FailingLedger)), Arc::clone(&written)).await;
+    let (status, _, body) = send(&address, "PUT", "/jobs/42", &["34"], "v").await;
     assert_eq!(status, 503);
     let problem: Value = serde_json::from_str(&body).unwrap();
     let kind = problem["type"].as_str().unwrap();
@@ -173,36 +173,36 @@ async fn a_ledger_that_fails_lets_nothing_through_and_says_no_more() {
 }
 
 #[tokio::test]
-async fn the_caller_says_what_the_resource_is() {
+async fn a_callback_can_map_requests_to_resources() {
     let layer = FenceLayer::new(Arc::new(MemoryLedger::new(9)))
         .resource(|parts| parts.uri.path().starts_with("/jobs/").then(|| "jobs".to_owned()));
     let address = serve(layer, Written::default()).await;
-    assert_eq!(ask(&address, "PUT", "/jobs/1", &["5"], "").await.0, 200);
-    assert_eq!(ask(&address, "PUT", "/jobs/2", &["4"], "").await.0, 412);
-    assert_eq!(ask(&address, "GET", "/jobs/2", &[], "").await.0, 428);
-    assert_eq!(ask(&address, "GET", "/free", &[], "").await.0, 200);
+    assert_eq!(send(&address, "PUT", "/jobs/1", &["5"], "").await.0, 200);
+    assert_eq!(send(&address, "PUT", "/jobs/2", &["4"], "").await.0, 412);
+    assert_eq!(send(&address, "GET", "/jobs/2", &[], "").await.0, 428);
+    assert_eq!(send(&address, "GET", "/free", &[], "").await.0, 200);
 }
 
-/// Tests the ledgers alone. The order of the handlers after the layer is another matter.
+/// This only tests the ledgers. Handlers behind the layer may still run out of order.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_ledger_accepts_never_decreases() {
-    let home = tempfile::tempdir().unwrap();
-    let path = home.path().join("fences.db");
+async fn tokens_accepted_by_a_ledger_never_decrease() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("fences.db");
     let ledgers: [Arc<dyn Ledger>; 2] =
         [Arc::new(MemoryLedger::new(1)), Arc::new(SqliteLedger::open(&path).unwrap())];
     for ledger in ledgers {
-        // The greatest fence that was accepted and answered.
-        let answered = Arc::new(AtomicU64::new(0));
+        // The greatest token for which `advance` has returned successfully.
+        let acknowledged = Arc::new(AtomicU64::new(0));
         let tasks: Vec<_> = (1..=4)
             .map(|seed| {
-                let (ledger, answered) = (Arc::clone(&ledger), Arc::clone(&answered));
+                let (ledger, acknowledged) = (Arc::clone(&ledger), Arc::clone(&acknowledged));
                 tokio::spawn(async move {
                     for token in numbers(seed, 1000).take(60) {
-                        let before = answered.load(Ordering::SeqCst);
+                        let before = acknowledged.load(Ordering::SeqCst);
                         match ledger.advance("r", Fence::new(token)).await {
                             Ok(()) => {
                                 assert!(token >= before, "{token} after {before}");
-                                answered.fetch_max(token, Ordering::SeqCst);
+                                acknowledged.fetch_max(token, Ordering::SeqCst);
                             }
                             Err(error) => {
                                 let stale = error.stale_fence().expect("stale").clone();
@@ -219,6 +219,6 @@ async fn what_a_ledger_accepts_never_decreases() {
         }
         let error = ledger.advance("r", Fence::new(0)).await.unwrap_err();
         let greatest = error.stale_fence().unwrap().greatest.get();
-        assert_eq!(greatest, answered.load(Ordering::SeqCst));
+        assert_eq!(greatest, acknowledged.load(Ordering::SeqCst));
     }
 }

@@ -1,4 +1,4 @@
-//! The resources that need no server refuse a stale writer.
+//! Fenced resources that need no external server must reject stale writers.
 
 mod file;
 #[cfg(all(feature = "tower", feature = "sqlite"))]

@@ -1,12 +1,12 @@
-//! Final moves and resharding, with clients that stay connected to the old store.
+//! Final transfers and resharding, with clients that stay connected to the old store.
 
 use std::time::Duration;
 
 use leasehold::{Away, Client, ErrorKind, PauseEnd, Schedule, TransferOptions, stores};
 use tokio::time::sleep;
 
-use super::fleet::{JOB, client, view, work};
-use super::{NEW, OLD, plan, refusal, server, simulate, transfer, url};
+use super::fleet::{JOB, client, run_workload, snapshot};
+use super::{NEW, OLD, plan, server, simulate, transfer, transfer_error, url};
 
 async fn can_lock(client: &Client, key: &str) -> bool {
     match client.mutex(key).unwrap().try_lock().await {
@@ -19,11 +19,11 @@ async fn can_lock(client: &Client, key: &str) -> bool {
 }
 
 #[test]
-fn a_move_must_be_final_or_a_rehearsal() {
+fn a_transfer_must_be_final_or_a_rehearsal() {
     simulate(async {
-        work(OLD, &[(JOB, 0)], 1).await;
-        let moved = client(OLD).transfer_to(&client(NEW), TransferOptions::default()).await;
-        assert!(moved.unwrap_err().to_string().contains("rehearsal"));
+        run_workload(OLD, &[(JOB, 0)], 1).await;
+        let transferred = client(OLD).transfer_to(&client(NEW), TransferOptions::default()).await;
+        assert!(transferred.unwrap_err().to_string().contains("rehearsal"));
         assert_eq!(client(NEW).store().records("").await.unwrap(), []);
         transfer(OLD, NEW, "").await.unwrap();
         assert!(can_lock(&client(OLD), "k").await);
@@ -31,10 +31,10 @@ fn a_move_must_be_final_or_a_rehearsal() {
 }
 
 #[test]
-fn a_final_move_stops_connected_clients_until_the_way_back() {
+fn a_final_transfer_blocks_old_clients_until_reversed() {
     simulate(async {
         let (old, sibling) = (client(OLD), client("lab://a?prefix=web:"));
-        work(OLD, &[(JOB, 0)], 1).await;
+        run_workload(OLD, &[(JOB, 0)], 1).await;
         assert!(can_lock(&old, "k").await);
         transfer(OLD, NEW, "final").await.unwrap();
         let job = old.job("report", Schedule::version("1").unwrap()).unwrap();
@@ -48,14 +48,14 @@ fn a_final_move_stops_connected_clients_until_the_way_back() {
             limiter.try_acquire(1).await.map(drop),
             old.pause_job("job/0", "me", "why", PauseEnd::Never).await.map(drop),
         ] {
-            let said = outcome.unwrap_err().to_string();
-            assert!(said.contains("have moved to lab://b"), "{said}");
-            // sleep: the clock is simulated, and a client remembers a rejection for a second.
+            let message = outcome.unwrap_err().to_string();
+            assert!(message.contains("have moved to lab://b"), "{message}");
+            // sleep: the clock is simulated, and a client caches a rejection for one second.
             sleep(Duration::from_secs(2)).await;
         }
         assert_eq!(old.store().keys("").await.unwrap(), []);
         assert!(can_lock(&client(NEW), "k").await && can_lock(&sibling, "k").await);
-        assert!(refusal(OLD, "lab://c", "final").await.contains("already moved"));
+        assert!(transfer_error(OLD, "lab://c", "final").await.contains("already moved"));
         transfer(NEW, OLD, "").await.unwrap();
         assert!(!can_lock(&old, "k").await, "a rehearsal must not open a second store");
         transfer(NEW, OLD, "final").await.unwrap();
@@ -63,9 +63,9 @@ fn a_final_move_stops_connected_clients_until_the_way_back() {
     });
 }
 
-/// Whenever the forgotten client locks, either it fails or the move does.
+/// However a leftover client's lock races with the transfer, exactly one of them succeeds.
 #[test]
-fn no_lock_and_move_both_succeed_whatever_their_timing() {
+fn a_lock_and_a_racing_transfer_never_both_succeed() {
     let mut outcomes = std::collections::BTreeSet::new();
     for (idle, delay) in (0..12).step_by(3).flat_map(|idle| (0..60).map(move |at| (idle, at))) {
         simulate(async {
@@ -78,19 +78,22 @@ fn no_lock_and_move_both_succeed_whatever_their_timing() {
                 sleep(Duration::from_millis(delay * 333)).await;
                 old.mutex("k").unwrap().lock().await
             };
-            let (guard, moved) = tokio::join!(locking, transfer(OLD, NEW, "final"));
-            assert!(guard.is_ok() != moved.is_ok(), "{idle} {delay}: {guard:?} {moved:?}");
-            outcomes.insert(moved.is_ok());
-            assert_eq!(can_lock(&client(OLD), "other").await, moved.is_err());
+            let (guard, transferred) = tokio::join!(locking, transfer(OLD, NEW, "final"));
+            assert!(
+                guard.is_ok() != transferred.is_ok(),
+                "{idle} {delay}: {guard:?} {transferred:?}"
+            );
+            outcomes.insert(transferred.is_ok());
+            assert_eq!(can_lock(&client(OLD), "other").await, transferred.is_err());
         });
     }
     assert_eq!(outcomes.len(), 2);
 }
 
 #[test]
-fn an_interrupted_move_can_be_cancelled_or_repeated() {
+fn an_interrupted_transfer_can_be_cancelled_or_retried() {
     simulate(async {
-        work(OLD, &[(JOB, 0)], 1).await;
+        run_workload(OLD, &[(JOB, 0)], 1).await;
         for cancels in [true, false] {
             let applying = plan(OLD, NEW, "final", &[]).await.unwrap().apply();
             tokio::time::timeout(Duration::from_secs(5), applying).await.unwrap_err();
@@ -106,14 +109,14 @@ fn an_interrupted_move_can_be_cancelled_or_repeated() {
 }
 
 #[test]
-fn a_final_move_closes_nested_fleets_and_shared_servers() {
+fn a_final_transfer_closes_nested_prefixes_and_shards() {
     simulate(async {
         let [old, new] = ["a", "b"].map(|server| url((server, "app/")));
-        work(&old, &[(JOB, 0)], 1).await;
+        run_workload(&old, &[(JOB, 0)], 1).await;
         transfer(OLD, NEW, "final all").await.unwrap();
         assert!(!can_lock(&client(&old), "k").await && can_lock(&client(&new), "k").await);
         let (single, sharded) = ("lab://d", url(("de", "")));
-        work(single, &[(JOB, 0)], 1).await;
+        run_workload(single, &[(JOB, 0)], 1).await;
         for (old, new) in [(single, &*sharded), (&sharded, single)] {
             transfer(old, new, "final").await.unwrap();
             for key in ["k", "l", "m", "n"] {
@@ -124,30 +127,31 @@ fn a_final_move_closes_nested_fleets_and_shared_servers() {
 }
 
 #[test]
-fn resharding_keeps_all_work_even_if_it_is_interrupted() {
-    let all: Vec<_> = (0..24).map(|number| (number % 8, number)).collect();
+fn interrupted_resharding_preserves_all_records() {
+    let workload: Vec<_> = (0..24).map(|number| (number % 8, number)).collect();
     for writes in [0, 1, 3, 10, 25, 40, usize::MAX] {
         simulate(async {
             let mut old = OLD.to_owned();
             for (round, servers) in (1..).zip(["ab", "abc", "bd", "ab"]) {
-                work(&old, &all, round).await;
-                let (seen, connected, new) =
-                    (view(&old, &all).await, client(&old), url((servers, "")));
+                run_workload(&old, &workload, round).await;
+                let (before, connected, new) =
+                    (snapshot(&old, &workload).await, client(&old), url((servers, "")));
                 assert!(can_lock(&connected, "k").await);
                 let from = stores::shards(&format!("shard:{}", old.trim_start_matches("shard:")));
                 let (from, shards) = (from.unwrap(), stores::shards(&new).unwrap());
-                server::WRITES.set(writes);
+                server::WRITES_LEFT.set(writes);
                 let first = shards.adopt_from(Some(&from), false).await;
-                server::WRITES.set(usize::MAX);
+                server::WRITES_LEFT.set(usize::MAX);
                 assert!(
                     first.as_ref().err().is_none_or(leasehold::Error::is_transient),
                     "{first:?}"
                 );
                 shards.adopt_from(Some(&from), false).await.unwrap();
-                // A server that rejoins still has old actions, which the others have dropped since.
-                let mut after = view(&new, &all).await;
-                after.retain(|it| seen.contains(it) || !it.starts_with("OperatorAction"));
-                assert_eq!(after, seen, "{servers} after {writes} writes");
+                // A server that rejoins still has old operator actions that the others have
+                // dropped.
+                let mut after = snapshot(&new, &workload).await;
+                after.retain(|it| before.contains(it) || !it.starts_with("OperatorAction"));
+                assert_eq!(after, before, "{servers} after {writes} writes");
                 for key in ["k", "l", "m", "n", "o", "p"] {
                     assert!(!can_lock(&connected, key).await && can_lock(&client(&new), key).await);
                 }

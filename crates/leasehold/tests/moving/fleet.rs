@@ -1,4 +1,5 @@
-//! The work of a fleet, and all that its clients can learn about it.
+//! A workload for a fleet (the clients that share a store URL), and a snapshot of the state that
+//! those clients can observe.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,8 +9,8 @@ use leasehold::{Away, Begin, Client, Error, Fence, Key, PauseEnd, Schedule};
 const RATE: &str = "10/1000h";
 const KINDS: [&str; 8] = ["job", "failed", "paused", "id", "slots", "rate", "deploy", "office"];
 
-/// An index of [`KINDS`], and a number for the key.
-pub(super) type Work = (usize, usize);
+/// An index into [`KINDS`], and a number that identifies the key.
+pub(super) type WorkItem = (usize, usize);
 pub(super) const JOB: usize = 0;
 pub(super) const ID: usize = 3;
 
@@ -17,20 +18,21 @@ pub(super) fn client(url: &str) -> Client {
     Client::builder().url(url).history(false).build().unwrap()
 }
 
-/// Some keys are too long for the name of their history, and some choose their shard by braces.
-fn key((kind, number): Work) -> String {
+/// Some keys are too long to embed in a history record's name, and some have a `{tag}` that selects
+/// their shard.
+fn key((kind, number): WorkItem) -> String {
     let tail = ["", "/{tag}", &"x".repeat(220)][number % 3].to_owned();
     format!("{}/{number}{tail}", KINDS[kind])
 }
 
-/// Each `round` leaves other records.
-pub(super) async fn work(url: &str, all: &[Work], round: u32) {
-    // sleep: the clock is simulated, and two fleets never begin in the same millisecond.
+/// Runs each work item once. Each `round` writes different records.
+pub(super) async fn run_workload(url: &str, workload: &[WorkItem], round: u32) {
+    // sleep: the clock is simulated. This gives each workload its own start time.
     tokio::time::sleep(Duration::from_secs(1)).await;
     let client = Client::builder().url(url).history(true).build().unwrap();
-    for work in all {
-        let key = &*key(*work);
-        match KINDS[work.0] {
+    for item in workload {
+        let key = &*key(*item);
+        match KINDS[item.0] {
             "id" => {
                 let id = client.idempotency_key(key).unwrap();
                 id.run(async |_| Ok::<_, Error>(format!("{url} {round}"))).await.unwrap();
@@ -64,22 +66,22 @@ pub(super) async fn work(url: &str, all: &[Work], round: u32) {
     tokio::time::sleep(Duration::from_secs(10)).await;
 }
 
-/// The answers about the lists, and about the keys of this work. An unused key adds nothing.
-pub(super) async fn view(url: &str, all: &[Work]) -> BTreeSet<String> {
-    let (client, mut seen) = (client(url), BTreeSet::new());
+/// Returns all listings, and the state of the workload's keys. Unused keys contribute nothing.
+pub(super) async fn snapshot(url: &str, workload: &[WorkItem]) -> BTreeSet<String> {
+    let (client, mut state) = (client(url), BTreeSet::new());
     let jobs = client.job_list("").await.unwrap();
     assert_eq!(jobs.gaps, [], "{url}");
-    seen.extend(jobs.found.iter().map(|it| format!("{} {:?} {:?}", it.key, it.last, it.pause)));
-    seen.extend(client.offices().await.unwrap().iter().map(Key::to_string));
-    seen.extend(client.experiences("").await.unwrap().iter().map(|it| format!("{it:?}")));
+    state.extend(jobs.found.iter().map(|it| format!("{} {:?} {:?}", it.key, it.last, it.pause)));
+    state.extend(client.offices().await.unwrap().iter().map(Key::to_string));
+    state.extend(client.experiences("").await.unwrap().iter().map(|it| format!("{it:?}")));
     let incidents = client.reported_incidents().await.unwrap();
     for incident in incidents.list {
-        assert!(seen.insert(format!("{incident:?}")), "{incident:?} is listed twice");
+        assert!(state.insert(format!("{incident:?}")), "{incident:?} is listed twice");
     }
-    seen.extend(incidents.actions.iter().map(|action| format!("{action:?}")));
-    for work in all {
-        let key = &*key(*work);
-        let answer = match KINDS[work.0] {
+    state.extend(incidents.actions.iter().map(|action| format!("{action:?}")));
+    for item in workload {
+        let key = &*key(*item);
+        let value = match KINDS[item.0] {
             "id" => {
                 let id = client.idempotency_key(key).unwrap();
                 id.run(async |_| Err::<String, Box<dyn std::error::Error>>("new".into())).await.ok()
@@ -95,20 +97,20 @@ pub(super) async fn view(url: &str, all: &[Work]) -> BTreeSet<String> {
                 greatest.map(|it| it.to_string())
             }
         };
-        seen.extend(answer.map(|answer| format!("{key}: {answer}")));
+        state.extend(value.map(|value| format!("{key}: {value}")));
         let holds = client.history(key).await.unwrap().holds;
-        seen.extend(holds.iter().map(|hold| format!("history of {key}: {hold:?}")));
+        state.extend(holds.iter().map(|hold| format!("history of {key}: {hold:?}")));
     }
     client.close().await.unwrap();
-    seen
+    state
 }
 
-/// New fencing tokens of keys at all shards.
+/// Acquires keys on every shard, and returns their fencing tokens.
 pub(super) async fn fences(url: &str) -> BTreeSet<Fence> {
-    let (client, mut all) = (client(url), BTreeSet::new());
+    let (client, mut tokens) = (client(url), BTreeSet::new());
     for key in ["k", "l", "m", "n", "o", "p"] {
-        all.insert(client.mutex(key).unwrap().lock().await.unwrap().fence());
+        tokens.insert(client.mutex(key).unwrap().lock().await.unwrap().fence());
     }
     client.close().await.unwrap();
-    all
+    tokens
 }

@@ -1,5 +1,5 @@
-//! Servers in memory, with the URL `lab://NAME`. They can be shards, and raise their fencing tokens by
-//! an offset for each prefix, as etcd does.
+//! In-memory servers with URLs like `lab://NAME`. They can be shards, and they raise fencing tokens
+//! with a per-prefix offset, as etcd does.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -17,13 +17,13 @@ use leasehold_core::{
 };
 use parking_lot::Mutex;
 
-/// This server does not tell its time, as etcd does not.
+/// Like etcd, this server does not report its time.
 pub(super) const CLOCKLESS: &str = "lab://clockless";
 
 thread_local! {
     static SERVERS: RefCell<BTreeMap<String, Server>> = RefCell::default();
-    /// After so many writes of records, all further writes fail.
-    pub(super) static WRITES: Cell<usize> = const { Cell::new(usize::MAX) };
+    /// How many more record writes succeed before all writes fail.
+    pub(super) static WRITES_LEFT: Cell<usize> = const { Cell::new(usize::MAX) };
 }
 
 #[derive(Debug, Clone, Default)]
@@ -33,17 +33,18 @@ struct Server {
     offsets: Arc<Mutex<BTreeMap<String, u64>>>,
 }
 
-/// Empties all servers of this thread. A name in upper case is another name of the same server.
+/// Resets this thread's servers. Names are case-insensitive, so `lab://A` is an alias for
+/// `lab://a`.
 pub(super) fn reset() {
     static REGISTERED: Once = Once::new();
-    let kind = Descriptor::new("lab", &["lab"], |url| {
-        let server =
-            SERVERS.with_borrow_mut(|all| all.entry(url.to_lowercase()).or_default().clone());
+    let descriptor = Descriptor::new("lab", &["lab"], |url| {
+        let server = SERVERS
+            .with_borrow_mut(|servers| servers.entry(url.to_lowercase()).or_default().clone());
         Ok(Arc::new(Server { url: url.to_owned(), ..server }))
     });
-    REGISTERED.call_once(|| stores::register(kind).unwrap());
+    REGISTERED.call_once(|| stores::register(descriptor).unwrap());
     SERVERS.take();
-    WRITES.set(usize::MAX);
+    WRITES_LEFT.set(usize::MAX);
     leasehold::clock::simulate();
 }
 
@@ -51,11 +52,11 @@ pub(super) fn reset() {
 impl Store for Server {
     fn guarantees(&self) -> Guarantees {
         use Property::{Counting, FencesSurviveDataLoss, Line, Machines, Records};
-        let mut own =
+        let mut guarantees =
             Guarantees::new(Duration::from_secs(1), leasehold::store::LeaseScope::Session);
-        own.properties =
+        guarantees.properties =
             Properties::of(&[Line, Counting, Records, Machines, FencesSurviveDataLoss]);
-        own
+        guarantees
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
@@ -74,8 +75,10 @@ impl Store for Server {
         let place = self.memory.enter(session, claim, enter).await?;
         let Place::Held(fence) = place else { return Ok(place) };
         let offsets = self.offsets.lock();
-        let own = offsets.iter().filter(|(prefix, _)| claim.key.as_str().starts_with(*prefix));
-        Ok(Place::Held(Fence::new(fence.get() + own.map(|(_, by)| *by).max().unwrap_or(0))))
+        let matching = offsets.iter().filter(|(prefix, _)| claim.key.as_str().starts_with(*prefix));
+        Ok(Place::Held(Fence::new(
+            fence.get() + matching.map(|(_, offset)| *offset).max().unwrap_or(0),
+        )))
     }
 
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
@@ -89,15 +92,16 @@ impl Store for Server {
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
-        let gone = || Error::new(ErrorKind::Unavailable, "write", "the server has gone");
-        WRITES.set(WRITES.get().checked_sub(1).ok_or_else(gone)?);
+        let unavailable =
+            || Error::new(ErrorKind::Unavailable, "write", "the server is unreachable");
+        WRITES_LEFT.set(WRITES_LEFT.get().checked_sub(1).ok_or_else(unavailable)?);
         self.memory.write(key, provided, record).await
     }
 
     async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
         let mut all = self.memory.records(prefix).await?;
-        for own in self.offsets.lock().keys().filter(|own| own.starts_with(prefix)) {
-            all.push((Key::new(&format!("{own}leasehold:fences")).unwrap(), Duration::ZERO));
+        for raised in self.offsets.lock().keys().filter(|raised| raised.starts_with(prefix)) {
+            all.push((Key::new(&format!("{raised}leasehold:fences")).unwrap(), Duration::ZERO));
         }
         Ok(all)
     }

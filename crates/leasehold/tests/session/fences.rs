@@ -1,18 +1,18 @@
-//! Reserved fences that the session must not use.
+//! The session must not use stale reserved fencing tokens.
 
 use super::*;
 
-/// A server that came back with old data has forgotten a reservation.
+/// A server that was restored from old data has forgotten an earlier reservation.
 #[tokio::test]
-async fn a_hold_that_passes_on_takes_no_fence_again() {
-    let store = Caught::new();
-    store.catch(Call::Reserve, 1);
+async fn a_local_handover_never_reuses_a_fencing_token() {
+    let store = FaultyStore::new();
+    store.intercept(Call::Reserve, 1);
     let client = store.builder().ttl(TTL * 1000).quantum(TTL * 1000).build().unwrap();
     let mutex = client.mutex("key").unwrap();
     let guard = mutex.lock().await.unwrap();
     let (first, next) = (guard.fence(), tokio::spawn(async move { mutex.lock().await }));
     tokio::task::yield_now().await;
     drop(guard);
-    assert!(within(next).await.unwrap().unwrap().fence() > first);
-    store.caught(Call::Reserve).await;
+    assert!(with_timeout(next).await.unwrap().unwrap().fence() > first);
+    store.wait_for_call(Call::Reserve).await;
 }

@@ -1,9 +1,9 @@
-//! The store of these tests: each request passes its gate, and then goes to the memory.
+//! The `Store` implementation for `FaultyStore`. Calls pass through their gate to the memory store.
 
 use super::*;
 
 #[async_trait]
-impl Store for Caught {
+impl Store for FaultyStore {
     fn guarantees(&self) -> Guarantees {
         self.memory.guarantees()
     }
@@ -17,18 +17,18 @@ impl Store for Caught {
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
-        self.gate(Call::Open).pass().await;
+        self.gate(Call::Open).pause_if_intercepted().await;
         self.memory.open(terms).await
     }
 
-    /// A caught renewal comes too late, because its session has lapsed.
+    /// An intercepted renewal arrives too late, after its session has expired.
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
-        if self.gate(Call::Renew).catches() {
-            self.gate(Call::Renew).opened.notified().await;
+        if self.gate(Call::Renew).try_intercept() {
+            self.gate(Call::Renew).resumed.notified().await;
             self.memory.close(session).await?;
         }
         let renewed = self.memory.renew(session, roll).await;
-        self.gate(Call::Renewed).pass().await;
+        self.gate(Call::Renewed).pause_if_intercepted().await;
         renewed
     }
 
@@ -41,20 +41,20 @@ impl Store for Caught {
         self.memory.close(session).await
     }
 
-    /// If an enter is caught, its connection breaks. The request still arrives at the store after
-    /// it is let go.
+    /// An intercepted `enter` fails with a broken connection, but still reaches the store once the
+    /// test resumes it.
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
-        if !self.gate(Call::Enter).catches() {
+        if !self.gate(Call::Enter).try_intercept() {
             return self.memory.enter(session, claim, enter).await;
         }
         let (store, session, claim) = (self.clone(), session.clone(), claim.clone());
         tokio::spawn(async move {
-            store.gate(Call::Enter).opened.notified().await;
+            store.gate(Call::Enter).resumed.notified().await;
             let _ = store.memory.enter(&session, &claim, enter).await;
-            store.gate(Call::Enter).caught.notify_one();
+            store.gate(Call::Enter).intercepted.notify_one();
         });
-        let cut = Error::new(ErrorKind::Unavailable, "enter", "the connection broke");
-        Err(cut.outcome_unknown())
+        let error = Error::new(ErrorKind::Unavailable, "enter", "the connection broke");
+        Err(error.outcome_unknown())
     }
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
@@ -62,14 +62,14 @@ impl Store for Caught {
     }
 
     async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
-        if self.late.swap(0, Ordering::AcqRel) > 0 {
+        if self.stale_grants.swap(0, Ordering::AcqRel) > 0 {
             return Ok(Some(Place::Held(Fence::new(1))));
         }
         self.memory.changed(session, claim).await
     }
 
     async fn disturbed(&self, session: &SessionId) {
-        self.gate(Call::Disturbed).pass().await;
+        self.gate(Call::Disturbed).pause_if_intercepted().await;
         self.memory.disturbed(session).await;
     }
 
@@ -78,7 +78,7 @@ impl Store for Caught {
     }
 
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
-        self.gate(Call::Leave).pass().await;
+        self.gate(Call::Leave).pause_if_intercepted().await;
         let left = self.memory.leave(session, claim).await;
         self.left.notify_one();
         left
@@ -94,15 +94,15 @@ impl Store for Caught {
         claim: &Claim,
         count: NonZeroU32,
     ) -> Result<Option<Fences>> {
-        let old = self.gate(Call::Reserve).catches().then(|| Fence::new(1));
+        let old = self.gate(Call::Reserve).try_intercept().then(|| Fence::new(1));
         let fences = self.memory.reserve(session, claim, count).await?;
         Ok(fences.map(|fences| Fences { first: old.unwrap_or(fences.first), ..fences }))
     }
 
     async fn read(&self, key: &Key) -> Result<Reading> {
         let reading = self.memory.read(key).await?;
-        let ahead = u64::try_from(self.ahead.load(Ordering::Acquire)).unwrap();
-        let at = reading.at.map(|at| at + Duration::from_hours(ahead));
+        let hours_ahead = u64::try_from(self.hours_ahead.load(Ordering::Acquire)).unwrap();
+        let at = reading.at.map(|at| at + Duration::from_hours(hours_ahead));
         Ok(Reading { at, ..reading })
     }
 
@@ -119,13 +119,13 @@ impl Store for Caught {
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
-        self.gate(Call::Inspect).pass().await;
+        self.gate(Call::Inspect).pause_if_intercepted().await;
         self.memory.inspect(key).await
     }
 
-    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
-        self.gate(Call::Inspect).pass().await;
-        self.memory.head(key, most).await
+    async fn head(&self, key: &Key, limit: usize) -> Result<LineHead> {
+        self.gate(Call::Inspect).pause_if_intercepted().await;
+        self.memory.head(key, limit).await
     }
 
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
@@ -142,19 +142,19 @@ impl Store for Caught {
 }
 
 #[async_trait]
-impl Examine for Caught {
+impl Examine for FaultyStore {
     async fn examine(&self, ttl: Duration) -> Result<Examination> {
         self.memory.examine(ttl).await
     }
 }
 
-impl fmt::Display for Caught {
+impl fmt::Display for FaultyStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.memory.fmt(f)
     }
 }
 
-impl fmt::Debug for Caught {
+impl fmt::Debug for FaultyStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Debug::fmt(&self.memory, f)
     }

@@ -177,10 +177,10 @@ mod tests {
     use crate::stores::Memory;
 
     fn member(store: &Memory, list: &[&str]) -> Shard {
-        one_of(store, &[store], list)
+        member_of(store, &[store], list)
     }
 
-    fn one_of(store: &Memory, all: &[&Memory], list: &[&str]) -> Shard {
+    fn member_of(store: &Memory, all: &[&Memory], list: &[&str]) -> Shard {
         let list: Vec<String> = list.iter().map(ToString::to_string).collect();
         let shared = |store: &Memory| Arc::new(store.clone()) as Arc<dyn Store>;
         let all: Vec<_> = all.iter().map(|store| shared(store)).collect();
@@ -189,10 +189,10 @@ mod tests {
 
     /// Such a client would lock keys there that others hold on another shard.
     #[tokio::test]
-    async fn a_client_that_names_an_unused_store_is_refused() {
+    async fn a_list_with_an_unused_store_is_rejected() {
         let (used, unused) = (Memory::new(), Memory::new());
         member(&used, &["a", "b"]).agreed().await.unwrap();
-        let wrong = one_of(&unused, &[&used, &unused], &["a", "c"]);
+        let wrong = member_of(&unused, &[&used, &unused], &["a", "c"]);
         for _ in 0..2 {
             let error = wrong.agreed().await.map(|_| ()).unwrap_err();
             assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_first_client_writes_the_list_and_others_need_it() {
+    async fn the_first_client_stores_the_list_and_others_must_match() {
         let store = Memory::new();
         let [first, same] = [(); 2].map(|()| member(&store, &["a", "b"]));
         let other = member(&store, &["a", "c"]);
@@ -208,39 +208,42 @@ mod tests {
         same.agreed().await.unwrap();
         let error = other.agreed().await.map(|_| ()).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Invalid);
-        let said = error.to_string();
-        assert!(said.contains(r#"["a", "b"]"#) && said.contains(r#"["a", "c"]"#), "{said}");
-        assert!(other.agreed().await.is_err(), "it stays refused");
+        let message = error.to_string();
+        assert!(
+            message.contains(r#"["a", "b"]"#) && message.contains(r#"["a", "c"]"#),
+            "{message}"
+        );
+        assert!(other.agreed().await.is_err(), "a retry should be rejected too");
     }
 
     /// Both clients start with unused stores. The slower one must not accept a store just because
     /// it wrote its own list there.
     #[tokio::test]
-    async fn a_list_that_got_to_some_stores_only_is_refused() {
+    async fn a_partially_written_list_is_rejected() {
         let [one, both, other] = [(); 3].map(|()| Memory::new());
-        let slower = one_of(&one, &[&one, &both], &["a", "b"]);
+        let slower = member_of(&one, &[&one, &both], &["a", "b"]);
         assert!(slower.write(&slower.store, None, false).await.unwrap());
-        one_of(&other, &[&both, &other], &["b", "c"]).agreed().await.unwrap();
+        member_of(&other, &[&both, &other], &["b", "c"]).agreed().await.unwrap();
         slower.agreed().await.map(|_| ()).unwrap_err();
     }
 
     #[tokio::test]
-    async fn a_client_that_runs_notices_another_list() {
+    async fn a_running_client_notices_a_changed_list() {
         let store = Memory::new();
         let [old, new] = [member(&store, &["a"]), member(&store, &["a", "b"])];
-        let began = clock::now();
-        old.agreed_at(began).await.unwrap();
+        let start = clock::now();
+        old.agreed_at(start).await.unwrap();
         new.adopt().await.unwrap();
-        new.agreed_at(began).await.unwrap();
-        old.agreed_at(began + RECHECK_INTERVAL - Duration::from_secs(1)).await.unwrap();
-        old.agreed_at(began + RECHECK_INTERVAL).await.map(|_| ()).unwrap_err();
-        old.agreed_at(began + RECHECK_INTERVAL).await.map(|_| ()).unwrap_err();
+        new.agreed_at(start).await.unwrap();
+        old.agreed_at(start + RECHECK_INTERVAL - Duration::from_secs(1)).await.unwrap();
+        old.agreed_at(start + RECHECK_INTERVAL).await.map(|_| ()).unwrap_err();
+        old.agreed_at(start + RECHECK_INTERVAL).await.map(|_| ()).unwrap_err();
     }
 
     /// Otherwise repeated cancellations could keep an outdated list in use forever.
     #[cfg(feature = "sqlite")]
     #[tokio::test]
-    async fn a_caller_that_gives_up_does_not_put_the_review_off() {
+    async fn a_cancelled_call_does_not_postpone_the_recheck() {
         let root = tempfile::tempdir().unwrap();
         let [old, new] = ["a", "b"].map(|name| {
             let store = crate::stores::Sqlite::at(root.path().join("l.db")).unwrap();
@@ -248,13 +251,13 @@ mod tests {
             Shard::new(Arc::clone(&store), &Arc::from([name.to_owned()]), &Arc::from([store]))
         });
         new.adopt().await.unwrap();
-        let began = clock::now();
-        *old.agreed.lock() = Some(began);
+        let start = clock::now();
+        *old.agreed.lock() = Some(start);
         // A handle's first request goes to another thread, so the first poll is pending.
-        let mut given_up = Box::pin(old.agreed_at(began + RECHECK_INTERVAL));
-        drop(futures::poll!(&mut given_up));
-        drop(given_up);
-        let later = began + RECHECK_INTERVAL + Duration::from_secs(1);
+        let mut cancelled = Box::pin(old.agreed_at(start + RECHECK_INTERVAL));
+        drop(futures::poll!(&mut cancelled));
+        drop(cancelled);
+        let later = start + RECHECK_INTERVAL + Duration::from_secs(1);
         old.agreed_at(later).await.map(|_| ()).unwrap_err();
     }
 }

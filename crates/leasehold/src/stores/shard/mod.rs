@@ -168,7 +168,7 @@ mod tests {
     use crate::stores::Memory;
 
     #[test]
-    fn a_comma_divides_urls_only_before_a_scheme() {
+    fn a_comma_separates_urls_only_before_a_scheme() {
         for (text, parts) in [
             ("redis://a", vec!["redis://a"]),
             ("redis://a:1,redis://b", vec!["redis://a:1", "redis://b"]),
@@ -181,19 +181,19 @@ mod tests {
     }
 
     #[test]
-    fn the_name_of_a_shard_has_no_user() {
-        for (shown, expected) in [
+    fn a_shards_name_omits_the_user() {
+        for (url, expected) in [
             ("redis://me@a:6379/0?prefix=x@y", "redis://a:6379/0?prefix=x@y"),
             ("redis+sentinel://a:1,b:2/main/0", "redis+sentinel://a:1,b:2/main/0"),
             ("redis+unix:///run/s?db=0", "redis+unix:///run/s?db=0"),
         ] {
-            assert_eq!(name(shown), expected);
+            assert_eq!(name(url), expected);
         }
     }
 
     /// Closing the session on all shards would free locks before their holders learn of the loss.
     #[tokio::test]
-    async fn a_shard_without_the_session_frees_no_hold_of_others() {
+    async fn losing_one_shards_session_keeps_holds_on_other_shards() {
         let stores = [(); 2].map(|()| Arc::new(Memory::new()) as Arc<dyn Store>);
         let (list, all) = (Arc::from(["a", "b"].map(str::to_owned)), Arc::from(stores.clone()));
         let member = |store| Arc::new(Shard::new(store, &list, &all));
@@ -216,7 +216,7 @@ mod tests {
     /// A client keeps a lock between tasks while it sees no waiters. After resharding, waiters may
     /// be on another shard.
     #[tokio::test]
-    async fn a_client_with_an_old_list_is_not_told_that_nobody_waits() {
+    async fn is_awaited_fails_with_an_outdated_shard_list() {
         let store = Arc::new(Memory::new()) as Arc<dyn Store>;
         let [new, old] = ["a", "b"].map(|name| {
             let (list, all) = (Arc::from([name.to_owned()]), Arc::from([Arc::clone(&store)]));
@@ -224,7 +224,7 @@ mod tests {
             Shards { members: vec![member], router: shard::Shards::new([name]), is_part: false }
         });
         let key = Key::new("k").unwrap();
-        assert!(!new.is_awaited(&key).await.unwrap(), "nobody waits");
+        assert!(!new.is_awaited(&key).await.unwrap(), "there are no waiters");
         old.is_awaited(&key).await.unwrap_err();
     }
 }
