@@ -155,20 +155,36 @@ def delayed_first_request(scene):
     return client.outcome()
 
 
+def address_of_a_twin(scene, original):
+    """A proxy that gives each claim the owner name in the request `original`.
+
+    `TWIN` is not enough for that in Rust, where the name also depends on the PID namespace."""
+    proxy, owner = scene.new_proxy(), json.loads(original.body)["owner"]
+
+    def rule(request):
+        if request.verb in CLAIMS:
+            request.body = json.dumps({**json.loads(request.body), "owner": owner})
+        return request.forward()
+
+    proxy.rule = rule
+    return proxy.url
+
+
 def newer_twin(scene, is_forwarded=False, is_named=False):
     """The older caller's first request gets no response, and a caller with its name follows."""
 
     def rule(request):
         scene.proxy.heal()
+        claims.append(request)
         if is_forwarded:
             request.shorten_wait().forward()
         return 502, ""
 
-    same = {"owner": "ci"} if is_named else {"around": TWIN}
+    claims, same = [], {"owner": "ci"} if is_named else {}
     scene.proxy.rule = rule
     holder, older = scene.rival(), scene.client(wait=80, **same)
     scene.until_waiting()
-    newer = scene.client(via=scene.direct, wait=80, **same)
+    newer = scene.client(via=address_of_a_twin(scene, claims[0]), wait=80, **same)
     eventually(lambda: older.has_ended() or newer.has_ended(), "a loser")
     holder.finish()
     assert newer.outcome() == "ran", f"the newer caller was {newer.outcome()}"
@@ -339,19 +355,19 @@ def twin_at_work(scene, is_rejection_lost=False):
 
 def twin_wins_a_race(scene, is_named=False):
     """A caller with the same name gets the key while the client's request is on its way."""
-    same = {"owner": "worker"} if is_named else {"around": TWIN}
+    claims, same = [], {"owner": "worker"} if is_named else {}
 
     def rule(request):
         if request.verb in CLAIMS:
-            has_arrived.set()
+            claims.append(request)
             has_twin.wait(PATIENCE)
         return request.forward()
 
-    has_arrived, has_twin = threading.Event(), threading.Event()
+    has_twin = threading.Event()
     scene.proxy.rule = rule
     client = scene.client(ttl=600, **same)
-    has_arrived.wait(PATIENCE)
-    scene.client(scene.WAITS, via=scene.direct, ttl=600, **same).began()
+    eventually(lambda: claims, "the request")
+    scene.client(scene.WAITS, via=address_of_a_twin(scene, claims[0]), ttl=600, **same).began()
     has_twin.set()
     return client.outcome()
 
