@@ -1,11 +1,15 @@
 //! Behavior that the client and the simulation rely on, but that no other case tests directly.
 
+use leasehold::internal::RequestId;
 use leasehold::store::LeaseScope;
-use leasehold::{Property, clock};
+use leasehold::{Claimed, ErrorKind, Property, Released, clock};
 use leasehold_core::{Enter, Left, Place, Provided, Record};
+use leasehold_torture::fixtures::{random_bytes, terms};
 
 use crate::Bench;
-use crate::actor::{Actor, LASTING_TTL, claim, key, renewable_ttl, sleep_until};
+use crate::actor::{
+    Actor, LASTING_TTL, claim, detached_client, key, renewable_ttl, sleep_until, soon,
+};
 use crate::needs::{Need, lacks};
 
 /// With a lease per claim, a repeated `enter` extends it. With a lease per session, a renewal
@@ -80,4 +84,28 @@ pub(crate) async fn a_seal_requires_the_hold_and_is_idempotent(bench: &dyn Bench
     assert!(bob.store.write(&next.key, provided, &empty).await.expect("the request failed"));
     bob.leave(&next).await;
     assert!(matches!(try_id().await, Place::Held(_)), "an empty record blocked the claim");
+}
+
+/// A store without `session_for` or records must report an error instead of a busy lock.
+pub(crate) async fn a_repeated_request_gets_its_own_hold(bench: &dyn Bench) {
+    let id = RequestId::parse(&format!("{:032x}", u128::from_be_bytes(random_bytes())), None).ok();
+    let [first, second] = [(); 2].map(|()| detached_client(bench.handle(), LASTING_TTL));
+    let request = async |client: &leasehold::Client| {
+        let lock = client.mutex("k").expect("an invalid key").for_request(id);
+        soon("a claim", client.try_claim(&lock)).await
+    };
+    let Ok(Claimed::Held(grant, _)) = request(&first).await else { panic!("the key is not free") };
+    let store = second.store();
+    let can_adopt = store.guarantees().has(Property::Records)
+        && store.session_for(&terms(LASTING_TTL, "owner"), &claim("k")).is_some();
+    match request(&second).await {
+        Ok(Claimed::Held(again, _)) => {
+            assert_eq!((again.claim_id(), again.fence()), (grant.claim_id(), grant.fence()));
+            assert!(!first.may_abandon(&grant).await, "an adopted hold was abandoned");
+            let released = soon("a release", second.release(&again)).await;
+            assert_eq!(released.expect("failed to release"), Released::Held);
+        }
+        Err(error) if !can_adopt => assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}"),
+        other => panic!("the repeated request got {other:?}"),
+    }
 }

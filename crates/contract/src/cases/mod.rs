@@ -87,6 +87,7 @@ macro_rules! each_case {
                 a_closed_session_cannot_lock,
                 rule_6_a_late_enter_leaves_no_permanent_claim;
             assumptions needs nothing:
+                a_repeated_request_gets_its_own_hold,
                 a_lease_is_extended_according_to_its_scope,
                 renew_hold_detects_a_released_claim,
                 a_seal_requires_the_hold_and_is_idempotent;

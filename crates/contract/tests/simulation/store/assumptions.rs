@@ -15,6 +15,7 @@ use super::kind::Kind;
 #[rustfmt::skip]
 const ASSUMPTIONS: &[(&str, &str, &str)] = &[
     ("open", "a session expires after its TTL", "an_unrenewed_hold_expires_but_not_before_its_ttl"),
+    ("open_as", "a claim's id determines its session", "a_repeated_request_gets_its_own_hold"),
     ("renew", "it extends the listed claims", "a_renewed_hold_does_not_expire"),
     ("renew", "a shared lease covers unlisted claims", "a_lease_is_extended_according_to_its_scope"),
     ("renew", "an unlisted claim with its own lease expires", "rule_6_a_late_enter_leaves_no_permanent_claim"),
