@@ -1,5 +1,6 @@
 //! `leasehold serve`: runs the HTTP gateway.
 
+use std::fmt::Display;
 use std::io::{self, ErrorKind, IsTerminal as _};
 use std::net::SocketAddr;
 use std::sync::mpsc;
@@ -69,35 +70,8 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     })?;
     let address = listener.local_addr()?;
     let needs_token = gateway.access.is_none() && !args.no_auth;
-    let generated = needs_token.then(|| GeneratedToken::locate(address));
-    let generated = generated.transpose().map_err(misconfigured)?;
-    if let Some(file) = &generated {
-        file.create().map_err(misconfigured)?;
-        gateway.access = Some(Access::generated(file.clone()).map_err(misconfigured)?);
-    }
-    if gateway.tls.is_none() && !address.ip().to_canonical().is_loopback() {
-        output.warn(
-            "tokens are sent over the network unencrypted. Pass --tls-cert and --tls-key, unless \
-             a proxy or the network encrypts the traffic",
-        );
-    }
-    let scheme = if gateway.tls.is_some() { "https" } else { "http" };
-    output.note(format_args!("serving {} at {scheme}://{address}", client.store()));
-    if let Some(file) = &generated {
-        output.note(format_args!("the access token is in {}", file.path().display()));
-        // Anything but a terminal may be a log.
-        if io::stderr().is_terminal() {
-            let token = file.read().map_err(misconfigured)?;
-            output.note(format_args!("dashboard: {scheme}://{address}/#token={token}"));
-        }
-    }
-    if option_env!("LEASEHOLD_QUICK_BUILD").is_some() {
-        output.warn(
-            "./leasehold is an unoptimized build and handles about a third as many requests as a \
-             release build. To optimize it, run: cargo install --locked --profile source --path \
-             crates/cli",
-        );
-    }
+    let generated = needs_token.then(|| generate_token(address, &mut gateway)).transpose()?;
+    announce(client.store(), address, gateway.tls.is_some(), generated.as_ref(), output)?;
     // Ignore HUP. It conventionally requests a reload, and the gateway reloads its files by itself.
     let stop = async move {
         while signals.terminated().await == Signal::HUP {}
@@ -112,6 +86,50 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
         output.warn("the last lines of --log-holds were dropped because stdout was not being read");
     }
     Ok(Outcome::OK)
+}
+
+/// Creates or reuses the token for `address`, and makes the gateway require it.
+fn generate_token(
+    address: SocketAddr,
+    gateway: &mut leasehold_gateway::Settings,
+) -> Result<GeneratedToken, Failure> {
+    let file = GeneratedToken::locate(address).map_err(misconfigured)?;
+    file.create().map_err(misconfigured)?;
+    gateway.access = Some(Access::generated(file.clone()).map_err(misconfigured)?);
+    Ok(file)
+}
+
+fn announce(
+    store: impl Display,
+    address: SocketAddr,
+    has_tls: bool,
+    generated: Option<&GeneratedToken>,
+    output: Output,
+) -> Result<(), Failure> {
+    if !has_tls && !address.ip().to_canonical().is_loopback() {
+        output.warn(
+            "tokens are sent over the network unencrypted. Pass --tls-cert and --tls-key, unless \
+             a proxy or the network encrypts the traffic",
+        );
+    }
+    let scheme = if has_tls { "https" } else { "http" };
+    output.note(format_args!("serving {store} at {scheme}://{address}"));
+    if let Some(file) = generated {
+        output.note(format_args!("the access token is in {}", file.path().display()));
+        // Anything but a terminal may be a log.
+        if io::stderr().is_terminal() {
+            let token = file.read().map_err(misconfigured)?;
+            output.note(format_args!("dashboard: {scheme}://{address}/#token={token}"));
+        }
+    }
+    if option_env!("LEASEHOLD_QUICK_BUILD").is_some() {
+        output.warn(
+            "./leasehold is an unoptimized build and handles about a third as many requests as a \
+             release build. To optimize it, run: cargo install --locked --profile source --path \
+             crates/cli",
+        );
+    }
+    Ok(())
 }
 
 fn misconfigured(message: String) -> Failure {
