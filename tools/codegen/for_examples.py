@@ -19,6 +19,8 @@ LANGUAGES = [
     # A doctest has no store, so rustdoc only compiles the program.
     ("Rust", "rust,no_run", "rust/{name}.rs"),
 ]
+# The language of a single file's code block, if its folder is named after a framework.
+FRAMEWORKS = {"nestjs": "ts", "reactor": "java"}
 MARKS = re.compile(r"<!-- example: (\S+) -->(?:(?!<!-- example).)*?<!-- /example -->", re.DOTALL)
 
 
@@ -29,7 +31,9 @@ def block(language: str, file: str) -> str:
 def example(name: str) -> str:
     lines = [f"<!-- example: {name} -->"]
     if "/" in name:
-        return "\n".join([*lines, "", block(name.split("/")[0], name), "<!-- /example -->"])
+        folder = name.split("/", maxsplit=1)[0]
+        code = block(FRAMEWORKS.get(folder, folder), name)
+        return "\n".join([*lines, "", code, "<!-- /example -->"])
     for title, language, file in LANGUAGES:
         lines += [
             "<details open>" if title == "Shell" else "<details>",
@@ -43,11 +47,12 @@ def example(name: str) -> str:
 
 def files(_schema: object) -> dict[str, str]:
     pages = {}
-    for page in sorted(ROOT.glob("docs/*.md")):
+    for page in sorted([*ROOT.glob("docs/*.md"), *ROOT.glob("clients/*/REFERENCE.md")]):
+        path = page.relative_to(ROOT).as_posix()
         old = page.read_text(encoding="utf-8")
         new, count = MARKS.subn(lambda marks: example(marks[1]), old)
         if count != old.count("<!-- example"):
-            sys.exit(f"docs/{page.name}: each <!-- example: NAME --> needs a <!-- /example -->")
+            sys.exit(f"{path}: each <!-- example: NAME --> needs a <!-- /example -->")
         if count:
-            pages[f"docs/{page.name}"] = new
+            pages[path] = new
     return pages

@@ -3,11 +3,13 @@
 import "reflect-metadata";
 
 import assert from "node:assert/strict";
+import fs from "node:fs";
 import { test } from "node:test";
 
 import { Controller, Get, Module, Param, UseGuards } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
-import { Interval, ScheduleModule } from "@nestjs/schedule";
+import { Interval, ScheduleModule, SchedulerRegistry } from "@nestjs/schedule";
+import { transformSync } from "esbuild";
 import { defer } from "rxjs";
 
 import { Client, current } from "../../leasehold-client.mjs";
@@ -46,6 +48,32 @@ test("a route, a guard and a schedule stay, in each order of the decorators", as
   assert.equal(await (await get("above/7")).text(), "7 invoices/7");
   assert.equal(await (await get("below")).text(), "below");
   assert.equal(await ticked, "report");
+});
+
+test("the reference's service locks, and runs its job once", async (context) => {
+  const page = fs.readFileSync(new URL("../../REFERENCE.md", import.meta.url), "utf8");
+  const [source] = /^import \{ Injectable.*?(?=^```)/ms.exec(page);
+  const { code } = transformSync(source.replace("Client.default()", 'new Client("memory:")'), {
+    loader: "ts",
+    tsconfigRaw: { compilerOptions: { experimentalDecorators: true } },
+  });
+  const file = new URL(`billing-${process.pid}.mjs`, import.meta.url);
+  fs.writeFileSync(file, code.replace('"leasehold-client"', '"../../leasehold-client.mjs"'));
+  context.after(() => fs.rmSync(file));
+  const { BillingService } = await import(file);
+  class App {}
+  Module({ imports: [ScheduleModule.forRoot()], providers: [BillingService] })(App);
+
+  const app = await NestFactory.createApplicationContext(App, { logger: false });
+  context.after(() => app.close());
+  assert.match(await app.get(BillingService).send(7), /^sent invoice 7 with token [1-9]/);
+  const log = context.mock.method(console, "log", () => {});
+  const [job] = app.get(SchedulerRegistry).getCronJobs().values();
+  job.waitForCompletion = true;
+  await job.fireOnTick();
+  assert.equal(log.mock.callCount(), 1);
+  await job.fireOnTick();
+  assert.equal(log.mock.callCount(), 1);
 });
 
 test("an Observable is refused, because it would run after the lock", async () => {

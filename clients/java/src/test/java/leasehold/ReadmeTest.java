@@ -114,6 +114,39 @@ class ReadmeTest {
     }
 
     @Test
+    void aMonoHoldsItsLockUntilItsWorkCompletes(@TempDir Path folder) throws Exception {
+        Path source = Files.writeString(folder.resolve("Reactive.java"), block("deferContextual").replace(
+                "class Locks {", """
+                class Locks {
+                    public static void main(String[] args) throws Exception {
+                        Leasehold client = Leasehold.builder().store("memory:")
+                                .responseTimeout(java.time.Duration.ofMinutes(1)).open();
+                        var started = new java.util.concurrent.CountDownLatch(1);
+                        var finish = new java.util.concurrent.CompletableFuture<String>();
+                        Mono<String> first = locked(client, "k", hold -> {
+                            started.countDown();
+                            return Mono.fromFuture(finish);
+                        });
+                        System.out.println("before subscribing: " + client.inspect("k").holders().size());
+                        var subscription = first.subscribe();
+                        started.await();
+                        locked(client, "k", hold -> Mono.empty()).subscribe().dispose();
+                        subscription.dispose();
+                        System.out.println("after cancelling: " + client.inspect("k").holders().size());
+                        finish.complete("done");
+                        Mono<String> user = Mono.deferContextual(context -> Mono.just(context.get("user")));
+                        System.out.println(locked(client, "k", hold -> user)
+                                .contextWrite(context -> context.put("user", "ada")).block());
+                        System.out.println("at the end: " + client.inspect("k").holders().size());
+                    }
+                """));
+        Process program = site.start(Site.java("-cp", System.getProperty("java.class.path"), source.toString()));
+        assertEquals(0, site.end(program));
+        assertEquals(List.of("before subscribing: 0", "after cancelling: 1", "ada", "at the end: 0"),
+                program.inputReader().lines().toList());
+    }
+
+    @Test
     void aFencedFileIsWritten(@TempDir Path folder) throws Exception {
         Path source = Files.writeString(folder.resolve("Report.java"), """
                 import java.nio.charset.*;
