@@ -171,7 +171,7 @@ class Gateways {
       const isDenied = problemOf(answer) === "store-failed" || answer.reason === "login-rejected";
       if ((!OUTAGE_STATUSES.includes(status) && !hasEnded) || isDenied) rejection = lastError;
       // Keep the queue position at the next gateway.
-      if (answer.place && body && "place" in body) body.place = answer.place;
+      if (typeof answer.place === "string" && body && "place" in body) body.place = answer.place;
       delete answer.place; // it is a secret, and callers log the error
     }
     throw rejection ?? lastError;
