@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds the pages of docs/README.md as a book with search, and checks its links and anchors.
+# Builds the pages of docs/README.md and docs/development.md as a book with search, and checks its
+# links and anchors.
 #     tools/book.sh [FOLDER]        the default is target/book
 set -euo pipefail
 root=$(realpath "$(dirname "$0")/..")

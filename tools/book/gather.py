@@ -1,7 +1,8 @@
-"""Copies the pages of docs/README.md, and the files that they link to, into the sources of mdBook.
+"""Copies the manual's pages, and the files that they link to, into the sources of mdBook.
 
     gather.py REPOSITORY FOLDER
 
+docs/README.md lists the users' pages, and the table in docs/development.md those for contributors.
 Each file keeps its path, so the same links work in the repository and in the book.
 """
 
@@ -11,10 +12,12 @@ import os
 import re
 import shutil
 import sys
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 CONTENTS = Path("docs/README.md")
+DEVELOPMENT = Path("docs/development.md")
+LISTS = f"{CONTENTS} or {DEVELOPMENT}"
 # A page of these kinds needs no line in the contents. It follows the last page of its kind.
 FOUND = ("docs/recipes/*.md", "crates/**/DESIGN.md")
 # Each of these pages has to be in the book.
@@ -38,6 +41,8 @@ class Page:
     part: str
     title: str
     path: Path
+    # The sidebar folds a nested page away under the page before it.
+    is_nested: bool = False
 
 
 def followed(page: Path, link: str) -> Path:
@@ -49,7 +54,7 @@ def title_of(root: Path, path: Path) -> str:
     """The first heading of a page."""
     text = (root / path).read_text(encoding="utf-8")
     if not text.startswith("# "):
-        sys.exit(f"{path} has no title. Begin it with a heading, or list it in {CONTENTS}.")
+        sys.exit(f"{path} has no title. Begin it with a heading, or list it in {LISTS}.")
     return text[2:].partition("\n")[0]
 
 
@@ -66,12 +71,17 @@ def contents(root: Path) -> list[Page]:
             part = line[3:]
         elif line.startswith("- ") and (link := LINK.match(line, 2)):
             pages.append(Page(part, link[1], followed(CONTENTS, link[2])))
+    part = "For contributors"
+    pages.append(Page(part, title_of(root, DEVELOPMENT), DEVELOPMENT))
+    for line in (root / DEVELOPMENT).read_text(encoding="utf-8").splitlines():
+        if line.startswith("| ") and (link := LINK.match(line, 2)):
+            pages.append(Page(part, link[1], followed(DEVELOPMENT, link[2]), is_nested=True))
     for pattern in FOUND:
         kind = matching(root, pattern)
         for path in kind:
             if all(page.path != path for page in pages):
                 last = max(at for at, page in enumerate(pages) if page.path in kind)
-                pages.insert(last + 1, Page(pages[last].part, title_of(root, path), path))
+                pages.insert(last + 1, replace(pages[last], title=title_of(root, path), path=path))
     # The first page is the front page of the book.
     pages.insert(1, Page(pages[0].part, "Contents", CONTENTS))
     return pages
@@ -110,7 +120,8 @@ def summary(pages: list[Page]) -> str:
         if page.part != part:
             part = page.part
             lines.append(f"\n# {part}\n")
-        lines.append(f"- [{page.title}]({page.path})")
+        indent = "  " if page.is_nested else ""
+        lines.append(f"{indent}- [{page.title}]({page.path})")
     return "\n".join(lines) + "\n"
 
 
@@ -119,7 +130,7 @@ def gather(root: Path, folder: Path) -> list[str]:
     pages, sources = contents(root), folder / "src"
     paths = {page.path for page in pages}
     wanted = (path for pattern in WANTED for path in matching(root, pattern))
-    mistakes = [f"{path} is not in {CONTENTS}" for path in wanted if path not in paths]
+    mistakes = [f"{path} is not in {LISTS}" for path in wanted if path not in paths]
     # A link of rustdoc leads to the page that has the name of its module or its method.
     modules = {path.stem: path for path in paths if path.parent == CONTENTS.parent}
 
@@ -129,7 +140,7 @@ def gather(root: Path, folder: Path) -> list[str]:
 
     for page in pages:
         if not (root / page.path).is_file():
-            mistakes.append(f"{CONTENTS} lists {page.path}, which is no file")
+            mistakes.append(f"{LISTS} lists {page.path}, which is no file")
             continue
         text = (root / page.path).read_text(encoding="utf-8")
         if not text.startswith("# "):
@@ -144,7 +155,7 @@ def gather(root: Path, folder: Path) -> list[str]:
             elif path.suffix != ".md":
                 shutil.copyfile(root / path, place(path))
             elif path not in paths:
-                mistakes.append(f"{page.path} links to {path}, which is not in {CONTENTS}")
+                mistakes.append(f"{page.path} links to {path}, which is not in {LISTS}")
     place(Path("SUMMARY.md")).write_text(summary(pages), encoding="utf-8")
     shutil.copyfile(root / "docs/book.toml", folder / "book.toml")
     return mistakes

@@ -102,10 +102,10 @@ fn a_store_that_loses_locks_does_not_pass() {
     assert!(picture.contains("A rule was broken"), "{picture}");
 }
 
-/// The commands for `--disturb` on the page about the tests.
+/// The commands for `--disturb` on the page about choosing a store.
 #[test]
 fn the_commands_that_disturb_a_store_break_no_rule() {
-    let page = include_str!("../../../docs/how-it-is-tested.md");
+    let page = include_str!("../../../docs/stores.md");
     let (redis, postgres, etcd) = (Redis::start(), Postgres::start(), Etcd::start());
     let rows = page.lines().filter(|line| line.starts_with("| `") && line.contains("test-server"));
     let mut stores = Vec::new();
