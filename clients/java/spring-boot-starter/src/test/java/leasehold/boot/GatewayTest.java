@@ -20,6 +20,7 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.PlatformTransactionManager;
 
@@ -31,6 +32,7 @@ class GatewayTest {
     private record Gateway(Process process, String url) {
     }
 
+    @EnableScheduling
     static class Shop {
         @Locked(key = "shop/orders")
         public <T> T ship(Callable<T> work) throws Exception {
