@@ -14,6 +14,8 @@ import static org.junit.jupiter.api.Assertions.fail;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -224,6 +226,19 @@ class RecipesTest {
         try (Hold hold = client.acquire("k", Site.LONG)) {
             assertEquals(Optional.of(hold.fence()),
                     client.freeze("k", "a test", Duration.ofHours(1)).holders().get(0).fence());
+        }
+    }
+
+    @Test
+    void anOffsetIsAJobsZone() throws Exception {
+        Leasehold client = site.keep(site.builder("memory:").open());
+        for (String id : List.of("GMT+8", "+08:00", "UTC-5", "Etc/GMT-14", "Z", "GMT+05:30", "+05:45", "-09:30",
+                "+03:30", "+04:30", "+06:30", "+08:45", "+09:30", "Europe/Berlin")) {
+            Schedule schedule = Schedule.cron("0 3 * * *", ZoneId.of(id));
+            ZoneId sent = ZoneId.of((String) schedule.fields().get("zone"));
+            Instant now = Instant.now();
+            assertEquals(ZoneId.of(id).getRules().getOffset(now), sent.getRules().getOffset(now), id);
+            assertTrue(client.runJob("job " + id, schedule, Hold::check), id);
         }
     }
 }

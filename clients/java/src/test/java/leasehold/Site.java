@@ -25,10 +25,10 @@ import leasehold.servers.Gateway;
 import leasehold.servers.Redis;
 
 /** The things of one test: a database, clients, threads and programs. They end with the test. */
-final class Site implements AutoCloseable {
+public final class Site implements AutoCloseable {
     /** The limit of each wait for an event. It is long, because the machine may be saturated. */
     static final long PATIENCE_MS = 90_000;
-    static final String PROGRAM = Path.of(Objects.requireNonNullElse(System.getenv("LEASEHOLD"),
+    public static final String PROGRAM = Path.of(Objects.requireNonNullElse(System.getenv("LEASEHOLD"),
             "../../target/debug/leasehold")).toAbsolutePath().toString();
     /** No stall of the machine ends such a hold, and no test waits until it lapses. */
     static final LockOptions LONG = LockOptions.defaults().ttl(Duration.ofHours(1));

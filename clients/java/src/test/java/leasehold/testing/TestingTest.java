@@ -1,4 +1,4 @@
-package leasehold;
+package leasehold.testing;
 
 import static leasehold.testing.LeaseholdTesting.provideHold;
 import static leasehold.testing.LeaseholdTesting.provideTurn;
@@ -13,6 +13,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import leasehold.FencedLock;
+import leasehold.Hold;
+import leasehold.Leasehold;
+import leasehold.LeaseholdException;
+import leasehold.LostException;
+import leasehold.Schedule;
+import leasehold.Site;
+import leasehold.UnavailableException;
 import leasehold.shedlock.LeaseholdLockProvider;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;

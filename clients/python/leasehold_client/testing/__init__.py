@@ -7,14 +7,14 @@ import contextlib
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from .block_stack import caller, record_block
-from .client import Client
-from .drivers import run
-from .engine import EngineTransport
-from .errors import Invalid
-from .holds import Held
-from .jobs.turns import Turn
-from .process import this_process
+from ..block_stack import caller, record_block
+from ..client import Client
+from ..drivers import run
+from ..engine import EngineTransport
+from ..errors import Invalid
+from ..holds import Held
+from ..jobs.turns import Turn
+from ..process import this_process
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
