@@ -62,6 +62,8 @@ class CallsTest(SiteTest):
             if "cron" in options_of(method) and "every" not in options:
                 options.update({"cron": "* * * * *"} if "no_later_than" in options else {})
                 options.update({} if "cron" in options else {"version": "1"})
+            if name.startswith("pause_job"):
+                self.first.run_job(key, id, version="1")  # only a known job can be paused
             result = method(*arguments, **options)
             if inspect.iscoroutine(result):
                 result = asyncio.run(result)

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from ..calls import Calls
 from ..drivers import run, run_async
+from ..mistakes.options import explains_options
 from ..shapes import JobPause
 from ..steps import Steps
 from ..wishes import Duration, check_times, in_seconds
@@ -24,6 +25,7 @@ class Retry(NamedTuple):
         return self.is_allowed
 
 
+@explains_options
 class JobControls:
     """A base class of `Client`. Through a gateway, these calls need the `break` permission. They
     raise Invalid if the job has never been called."""
