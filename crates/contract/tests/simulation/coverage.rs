@@ -31,6 +31,7 @@ const NOT_SIMULATED: &[&str] = &[
     "Client::incidents",
     "Client::is_done",
     "Client::job_list",
+    "Client::job_status",
     "Client::job_statuses",
     "Client::jobs",
     "Client::office_list",

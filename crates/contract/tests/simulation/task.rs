@@ -51,7 +51,7 @@ pub(super) async fn pass(time: Duration) {
 /// Returns whether a wait timed out before the first response about its current key. A wait with
 /// several steps can end this way even on a healthy store.
 pub(super) fn ran_out_unanswered(error: &Error) -> bool {
-    error.to_string().contains("the store did not answer within")
+    error.to_string().contains("the store did not respond within")
 }
 
 impl Task {

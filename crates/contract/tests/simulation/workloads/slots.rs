@@ -5,7 +5,7 @@ use leasehold::{ErrorKind, Result};
 use leasehold_core::line::Share;
 
 use crate::simulation::plan::SLOTS;
-use crate::simulation::task::{Task, Workload};
+use crate::simulation::task::{Task, Workload, ran_out_unanswered};
 
 /// One slot at the highest limit.
 const SHARE: Share = Share { units: 1, limit: 3 };
@@ -23,6 +23,8 @@ impl Workload for Slots {
             Err(it) if it.kind() == ErrorKind::Invalid && !task.run.kept_record(SLOTS, asked) => {
                 None
             }
+            // A new limit makes the waiter queue again, possibly just before its wait is over.
+            Err(it) if ran_out_unanswered(&it) => None,
             guard => guard?,
         };
         let Some(guard) = guard else { return Ok(()) };
