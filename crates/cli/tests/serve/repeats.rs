@@ -168,7 +168,7 @@ fn a_retry_does_not_supersede_a_newer_deployment() {
         }
         assert_eq!(b.post(path, &older).problem(), "superseded");
         a.release("k", &holder["token"]);
-        assert_eq!(b.post(path, &newer).status, 202, "the older claim has not expired yet");
+        grant_in(&b.post(path, &newer));
     });
 }
 

@@ -64,9 +64,15 @@ impl Client {
     ) -> Result<Claimed> {
         let (mut timeout, mut backoff) = (pin!(maybe_done(timeout)), random::retries());
         for _ in 0..MAX_ADOPTION_ATTEMPTS {
-            let copy = match self.begin(lock, enter, &mut timeout).await? {
-                Attempted::Claimed(claimed) => return Ok(claimed),
-                Attempted::Repeated(copy) => copy,
+            let copy = match self.begin(lock, enter, &mut timeout).await {
+                Ok(Attempted::Claimed(claimed)) => return Ok(claimed),
+                Ok(Attempted::Repeated(copy)) => copy,
+                Err(error) => {
+                    if error.kind() == ErrorKind::Superseded {
+                        Box::pin(withdraw_earlier_copy(lock)).await?;
+                    }
+                    return Err(error);
+                }
             };
             if let Some(claimed) = Box::pin(self.adopt(lock, &copy, &mut timeout)).await? {
                 return Ok(claimed);
@@ -147,4 +153,15 @@ impl Client {
             claimed => claimed.map(Some),
         }
     }
+}
+
+/// Removes the queue position of a superseded request whose response was lost. Its caller cannot
+/// release it, and it would be granted ahead of the newer request.
+async fn withdraw_earlier_copy(lock: &Lock) -> Result<()> {
+    let (handle, store) = (lock.handle(), lock.handle().store());
+    let Some(tag) = lock.tag().filter(|_| store.guarantees().freezes) else { return Ok(()) };
+    if let Some(claim) = first_copy(lock, tag, Enter::Wait).await?.and_then(|copy| copy.claim) {
+        handle.shared.with_short_timeout(ATTEMPT, store.revoke_waiter(lock.key(), &claim)).await?;
+    }
+    Ok(())
 }
