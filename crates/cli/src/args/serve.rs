@@ -89,8 +89,8 @@ pub(crate) struct ServeArgs {
     /// ones are rejected
     #[arg(long, value_name = "N", default_value_t = Settings::default().most_holds)]
     pub(crate) max_holds: usize,
-    /// The longest that one request may wait. The client then receives its queue position and
-    /// repeats the request. Behind a proxy, set this below the proxy's timeout
+    /// The longest that one request may wait. A client that passes `keep_place` then repeats the
+    /// request. Behind a proxy, set this below the proxy's timeout
     #[arg(long, value_name = "DURATION", default_value = "50s", value_parser = longest_wait)]
     pub(crate) longest_wait: Duration,
     /// Only check whether a gateway is running at --listen, and exit with 0 if it is

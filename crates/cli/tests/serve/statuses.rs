@@ -5,6 +5,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use crate::lab::Lab;
+use crate::serve::access::{entry, guarded};
 use crate::serve::gateway::{Gateway, over_each};
 
 #[test]
@@ -80,4 +81,12 @@ fn an_older_client_may_finish_its_work_but_not_start_more() {
         let grant = post_as(agent, &gateway, &format!("locks/{key}/acquire"), &json!({}));
         assert!(grant["token"].is_string(), "{grant}");
     }
+}
+
+#[test]
+fn an_older_client_is_told_to_upgrade_before_it_needs_a_token() {
+    let lab = Lab::new();
+    let gateway = guarded(&lab, &entry("a", "a", ""));
+    let problem = post_as("leasehold/0.2.4", &gateway, "locks/k/acquire", &json!({}));
+    assert!(problem["detail"].to_string().contains("Upgrade the client"), "{problem}");
 }

@@ -11,7 +11,8 @@ use crate::problem::{Kind, Problem};
 const MIN_CLIENT_VERSION: &str = "0.3.0";
 
 /// An extractor for the routes that grant holds. An older client can still use the other routes, so
-/// it can finish the work that it has started.
+/// it can finish the work that it has started. It comes before authentication, because such a client
+/// cannot find a generated token.
 pub(crate) struct SupportedClient;
 
 impl<S: Sync> FromRequestParts<S> for SupportedClient {

@@ -58,8 +58,8 @@ impl ToSchema for Campaign {}
 )]
 pub(crate) async fn campaign(
     State(gateway): State<Arc<Gateway>>,
-    caller: Caller,
     _: SupportedClient,
+    caller: Caller,
     Name(key): Name,
     Input(body): Input<LockRequest>,
 ) -> Result<Response, Problem> {

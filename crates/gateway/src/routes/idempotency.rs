@@ -64,8 +64,8 @@ pub(crate) struct BegunOnce {
 )]
 pub(crate) async fn begin(
     State(gateway): State<Arc<Gateway>>,
-    caller: Caller,
     _: SupportedClient,
+    caller: Caller,
     Name(key): Name,
     Input(body): Input<BeginOnce>,
 ) -> Result<Json<BegunOnce>, Problem> {

@@ -93,8 +93,8 @@ pub(crate) async fn list(
 )]
 pub(crate) async fn begin(
     State(gateway): State<Arc<Gateway>>,
-    caller: Caller,
     _: SupportedClient,
+    caller: Caller,
     Name(key): Name,
     Input(body): Input<JobRequest>,
 ) -> Result<Response, Problem> {

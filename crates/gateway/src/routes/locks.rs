@@ -99,8 +99,8 @@ pub(crate) struct Standing {
 )]
 pub(crate) async fn acquire(
     State(gateway): State<Arc<Gateway>>,
-    caller: Caller,
     _: SupportedClient,
+    caller: Caller,
     Name(key): Name,
     Input(body): Input<LockRequest>,
 ) -> Result<Response, Problem> {

@@ -91,8 +91,8 @@ pub(crate) struct GrantedAny {
 )]
 pub(crate) async fn acquire_any(
     State(gateway): State<Arc<Gateway>>,
-    caller: Caller,
     _: SupportedClient,
+    caller: Caller,
     Input(AcquireAny { keys, lock: request, places }): Input<AcquireAny>,
 ) -> Result<Response, Problem> {
     let began = clock::now();
