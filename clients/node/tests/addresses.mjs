@@ -103,12 +103,21 @@ test("a wait outlasts the rotation of its token", async (context) => {
 });
 
 test("an unusable file is reported at once", async () => {
-  const [file, port] = [`${folder}/secret`, await keptPort()];
+  const [file, port] = [`${folder}/file`, await keptPort()];
   fs.writeFileSync(file, "secret\nsecret");
   for (const option of ["ca=", "credentials_file=", `key=${file}&cert=`]) {
     for (const name of [file, `${folder}/no secret`, "/dev/zero"]) {
       assert.throws(() => new Client(`https://127.0.0.1:${port}?${option}${name}`), /^TypeError: cannot use(?!.*secret)/);
     }
+  }
+});
+
+test("an invalid token file is named", async () => {
+  const [file, port] = [`${folder}/token`, await keptPort()];
+  for (const text of ["", "secret\nsecret", '{"secret": 1}']) {
+    fs.writeFileSync(file, text);
+    assert.throws(() => new Client(`http://127.0.0.1:${port}?credentials_file=${file}`),
+      ({ message }) => message.includes(`${file} must contain the access token`) && !message.includes("secret"));
   }
 });
 
@@ -157,7 +166,7 @@ test("TLS files are reloaded", async (context) => {
   for (const [name, text] of Object.entries({ ...tls, ca: read("wrong-ca.pem") })) write(name, text);
   const address = `${url}?ca=${folder}/ca&cert=${folder}/cert&key=${folder}/key`;
   const client = patient(address);
-  await assert.rejects(client.jobs(), /^Unavailable: .*certificate/);
+  await assert.rejects(client.jobs(), /^Denied: .*not trusted/);
   assert.deepEqual(await patient(address, { tls }).jobs(), []);
   for (const change of [
     () => write("ca", tls.ca),

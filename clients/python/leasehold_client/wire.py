@@ -6,6 +6,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import os
+import re
 import socket
 import sys
 import threading
@@ -22,6 +23,12 @@ if TYPE_CHECKING:
 MAX_RESPONSE_BYTES = 64 << 20  # the maximum response size, in bytes
 DNS_CACHE_TTL = 30.0  # seconds that DNS results are cached
 NOT_A_GATEWAY = "the response is not from a leasehold gateway"
+CLIENT_CERTIFICATE_ALERT = r"alert (certificate \w+|\w+ certificate|unknown ca|access denied)"
+#: What to do about a server's certificate, by OpenSSL's verification code.
+CERTIFICATE_ADVICE = {
+    **dict.fromkeys((9, 10), "Renew it, or check this machine's clock."),
+    **dict.fromkeys((62, 64), "Connect with a name from the certificate, or reissue it."),
+}
 
 
 class NoAnswer(Exception):
@@ -30,6 +37,21 @@ class NoAnswer(Exception):
 
 class Unreachable(NoAnswer):
     """The connection failed, so the gateway did not receive the request."""
+
+
+class BadCertificate(Unreachable):
+    """One side rejected the other's certificate."""
+
+
+def check_certificate(error: OSError) -> None:
+    """Raises BadCertificate if a certificate caused this error."""
+    if code := getattr(error, "verify_code", None):
+        why = getattr(error, "verify_message", "").rstrip(".")
+        advice = CERTIFICATE_ADVICE.get(code, "Specify its CA with `?ca=` or `tls`.")
+        raise BadCertificate(f"the server's certificate is not trusted ({why}). {advice}") from None
+    if alert := re.search(CLIENT_CERTIFICATE_ALERT, str(error)):
+        message = f"the server requires a valid client certificate ({alert[0]})"
+        raise BadCertificate(f"{message}. Specify `?cert=` and `?key=`, or `tls`.") from None
 
 
 def from_system(error: OSError) -> str:
@@ -110,6 +132,7 @@ class Connection:
             tls = sys.modules.get("ssl")
             if tls and isinstance(error, (tls.SSLWantReadError, tls.SSLWantWriteError)):
                 return Wait(self.until, self.sock, isinstance(error, tls.SSLWantWriteError))
+            check_certificate(error)
             raise NoAnswer(from_system(error)) from None
 
     def _do(self, call: Callable[..., Any], *arguments: Any, writes: bool = False) -> Steps[Any]:
@@ -140,8 +163,12 @@ class Connection:
             socket.socket.shutdown(self.sock, socket.SHUT_WR)  # the TLS method would drop TLS
 
     def send(self, data: bytes) -> Steps[None]:
-        while data:
-            data = data[(yield from self._do(self.sock.send, data, writes=True)) :]
+        try:
+            while data:
+                data = data[(yield from self._do(self.sock.send, data, writes=True)) :]
+        except NoAnswer:
+            self.has_response()  # with TLS 1.3, only a read shows a rejected client certificate
+            raise
 
     def has_response(self) -> bool:
         """Whether response data has arrived, as opposed to TLS protocol messages."""
@@ -230,6 +257,7 @@ def whole_number(text: bytes, base: int) -> int:
 
 def connect(host: Host, tls: ssl.SSLContext | None, until: float) -> Steps[Connection]:
     addresses, failure = (yield from host.addresses(until)), ""
+    rejection: BadCertificate | None = None
     for place, (family, kind, protocol, _, address) in enumerate(addresses):
         try:
             connection = Connection(socket.socket(family, kind, protocol))
@@ -256,8 +284,9 @@ def connect(host: Host, tls: ssl.SSLContext | None, until: float) -> Steps[Conne
         except NoAnswer as error:
             connection.close()
             failure = str(error)
+            rejection = error if isinstance(error, BadCertificate) else rejection
     host.invalidate()
-    raise Unreachable(failure)
+    raise rejection or Unreachable(failure)
 
 
 CONNECTIONS: weakref.WeakSet[Connection] = weakref.WeakSet()

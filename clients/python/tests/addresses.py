@@ -117,12 +117,20 @@ class AddressesTest(unittest.TestCase):
         self.assertTrue(waiting.result(PATIENCE))
 
     def test_an_unusable_file_is_reported_at_once(self) -> None:
-        (file := self.folder / "secret").write_text("secret\nsecret")
+        (file := self.folder / "file").write_text("secret\nsecret")
         for option in ("ca=", "credentials_file=", f"key={file}&cert="):
             for path in (file, self.folder / "no secret", "/dev/zero"):
                 with self.assertRaisesRegex(ValueError, "cannot use") as caught:
                     Client(f"https://127.0.0.1:{kept_port()}?{option}{path}")
                 self.assertNotIn("secret", str(caught.exception))
+
+    def test_an_invalid_token_file_is_named(self) -> None:
+        for text in ("", "secret\nsecret", '{"secret": 1}'):
+            (file := self.folder / "token").write_text(text)
+            with self.assertRaisesRegex(ValueError, "must contain the access token") as caught:
+                Client(f"http://127.0.0.1:{kept_port()}?credentials_file={file}")
+            self.assertIn(str(file), str(caught.exception))
+            self.assertNotIn("secret", str(caught.exception))
 
     def test_the_precedence_of_tokens(self) -> None:
         server, other, file = self.recorder(), self.recorder(), self.folder / "token"
@@ -166,7 +174,7 @@ class AddressesTest(unittest.TestCase):
         for name, file in (("wrong-ca.pem", ca), ("client.pem", cert), ("client.key", key)):
             shutil.copy(given / name, file)
         client = patient(address := f"{self.recorder(tls).url}?ca={ca}&cert={cert}&key={key}")
-        self.assertRaisesRegex(Unavailable, "CERTIFICATE_VERIFY_FAILED", client.jobs)
+        self.assertRaisesRegex(Denied, "not trusted", client.jobs)
         own = ssl.create_default_context(cafile=given / "ca.pem")
         own.load_cert_chain(cert, key)
         self.assertEqual(Client(address, tls=own, response_timeout=STALL).jobs(), [])

@@ -24,12 +24,14 @@ function reloading(files, options, build) {
   let last;
   const load = () => {
     try {
-      if (!given.every(([, file]) => statSync(file).isFile())) throw new Error("a pipe would block");
+      if (!given.every(([, file]) => statSync(file).isFile())) throw Object.assign(new Error("a pipe would block"), { code: "not a regular file" });
       const texts = Object.fromEntries(given.map(([name, file]) => [name, readFileSync(file, "utf8")]));
       const text = Object.values(texts).join();
       if (text !== last?.text) last = { text, value: build(texts) };
     } catch (error) {
-      const why = /** @type {any} */ (error).code ?? "invalid contents";
+      // Only an existing file is named, because any other value may be the token itself.
+      const why = /** @type {any} */ (error).code ?? (given[0][0] === "credentials_file"
+        ? `${given[0][1]} must contain the access token on a single line, or JSON with a \`token\` field` : "invalid contents");
       if (!last) throw new TypeError(`cannot use the gateway address's \`${given.map(([name]) => name).join("`, `")}\`: ${why}`);
     }
     return /** @type {{ value: T }} */ (last).value;
@@ -102,4 +104,18 @@ function addGeneratedToken(request, { remoteAddress = "", remotePort }, folder) 
   }
 }
 
-module.exports = { accessTo, addGeneratedToken, tokenFolder };
+/**
+ * Returns what to do if a certificate caused this connection error.
+ * @param {NodeJS.ErrnoException} error @param {any} socket
+ */
+function explainCertificate({ code, message }, socket) {
+  if (code && code === socket?.authorizationError) {
+    const advice = /ALTNAME/.test(code) ? "Connect with a name from the certificate, or reissue it."
+      : /EXPIRED|NOT_YET/.test(code) ? "Renew it, or check this machine's clock." : "Specify its CA with `?ca=` or `tls`.";
+    return `the server's certificate is not trusted (${message}). ${advice}`;
+  }
+  const alert = /alert (certificate \w+|\w+ certificate|unknown ca|access denied)/.exec(message);
+  return alert && `the server requires a valid client certificate (${alert[0]}). Specify \`?cert=\` and \`?key=\`, or \`tls\`.`;
+}
+
+module.exports = { accessTo, addGeneratedToken, explainCertificate, tokenFolder };

@@ -1,7 +1,8 @@
 // Persistent connections to a gateway, shared by all clients in a thread.
 "use strict";
 
-const { addGeneratedToken } = require("./access.cjs");
+const { addGeneratedToken, explainCertificate } = require("./access.cjs");
+const { Denied } = require("../errors.cjs");
 const { builtin } = require("../host.cjs");
 const { setLoopAwareTimeout, clearTimeout, setTimeout } = require("../time.cjs");
 
@@ -145,7 +146,10 @@ class Exchange {
     });
     /** @type {Promise<import("node:http").IncomingMessage>} */
     this.response = new Promise((resolve, reject) => {
-      request.on("response", resolve).on("error", reject);
+      request.on("response", resolve).on("error", (error) => {
+        const why = explainCertificate(error, request.socket);
+        reject(why ? new Denied(`cannot connect to ${request.getHeader("host")}: ${why}`, 401) : error);
+      });
     });
   }
 

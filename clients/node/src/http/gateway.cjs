@@ -3,6 +3,7 @@
 
 const { version } = require("../../package.json");
 const { accessTo, tokenFolder } = require("./access.cjs");
+const { Denied } = require("../errors.cjs");
 const { read } = require("./responses.cjs");
 const { Pool } = require("./connections.cjs");
 const { mayBeTooOld, rejectOldGateway, withMinVersion } = require("./versions.cjs");
@@ -98,7 +99,7 @@ class Gateway {
 
   /**
    * Returns the status and the response, or throws `NoResponse`. Throws `Unsupported` if the
-   * gateway is too old.
+   * gateway is too old, and `Denied` for a certificate error.
    * @param {string} path
    * @param {JsonObject | null} body
    * @param {number} timeout
@@ -162,7 +163,7 @@ class Gateway {
       }, (error) => {
         exchange.finish(false);
         isSettled = true;
-        reject(new NoResponse(error, exchange));
+        reject(error instanceof Denied ? error : new NoResponse(error, exchange));
       });
       arm((why) => {
         if (isSettled) return;

@@ -2,7 +2,7 @@
 "use strict";
 
 const { parseAddresses } = require("./addresses.cjs");
-const { OUTAGE_STATUSES, Unavailable, Unsupported, errorOf, problemOf } = require("../errors.cjs");
+const { OUTAGE_STATUSES, Denied, Unavailable, Unsupported, errorOf, problemOf } = require("../errors.cjs");
 const { Gateway, RESPONSE_TIMEOUT, NoResponse } = require("./gateway.cjs");
 const { builtin } = require("../host.cjs");
 const { Backoff, now, sleep } = require("../time.cjs");
@@ -127,6 +127,11 @@ class Gateways {
         signal?.throwIfAborted();
         if (error instanceof Unsupported) {
           rejection = error; // The other gateways may have been upgraded.
+          continue;
+        }
+        if (error instanceof Denied) {
+          rejection = gateway.access.isRotating && this.#isAuthenticated
+            ? new Unavailable(error.message, 503, { isDoubtful, reason: "login-rejected" }) : new Denied(error.message, 401, { isDoubtful });
           continue;
         }
         if (!(error instanceof NoResponse)) throw error;

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 #: Where a credentials file in JSON has its token, or more JSON that contains it.
 TOKEN_FIELDS = ("password", "accessToken", "access_token", "token", "value", "SecretString", "data")
+TOKEN_FILE_FORMAT = "the access token on a single line, or JSON with a `token` field"
 
 
 class GatewayAccess:
@@ -49,6 +50,9 @@ class GatewayAccess:
         except (OSError, ValueError) as error:
             if options[0] not in self._last:
                 why = getattr(error, "strerror", None) or "invalid contents"
+                # Only an existing file is named, because any other value may be the token itself.
+                if given == ["credentials_file"] and isinstance(error, ValueError):
+                    why = f"{self._files[given[0]]} must contain {TOKEN_FILE_FORMAT}"
                 message = f"cannot use the gateway address's `{'`, `'.join(given)}`: {why}"
                 raise ValueError(message) from None
         return self._last[options[0]][1]

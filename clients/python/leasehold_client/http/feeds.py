@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ..errors import JsonObject, error_of
+from ..errors import Denied, JsonObject, error_of
 from ..logs import warn
 from ..steps import Backoff, Steps
 from ..system import now
-from ..wire import MAX_RESPONSE_BYTES, Connection, NoAnswer
+from ..wire import MAX_RESPONSE_BYTES, BadCertificate, Connection, NoAnswer
 from .gateways import REQUEST_TIMEOUT, Gateways
 from .responses import parsed
 
@@ -35,6 +35,8 @@ class GatewayFeed:
                 event = yield from self._read(self._connection)
             except NoAnswer as error:
                 self._failures += 1 if self._connection is None or self._is_first else 0
+                if isinstance(error, BadCertificate) and self._failures >= len(self._gateways):
+                    raise Denied(f"cannot connect to {gateway.name}: {error}", 401) from None
                 if self._failures == len(self._gateways):
                     warn("the event stream from %s failed: %s", gateway.name, error)
                 self._connection, self._index = None, self._index + 1

@@ -10,13 +10,13 @@ import urllib.parse
 from typing import Any
 
 from ..background import BackgroundTask, background
-from ..errors import OUTAGE_STATUSES, Error, JsonObject, Unavailable, Unsupported, error_of
+from ..errors import OUTAGE_STATUSES, Denied, Error, JsonObject, Unavailable, Unsupported, error_of
 from ..logs import warn
 from ..process import this_process
 from ..steps import Abandoned, Backoff, Steps, Wait
 from ..system import now
 from ..version import __version__
-from ..wire import NOT_A_GATEWAY, Connection, Host, NoAnswer, Unreachable, connect
+from ..wire import NOT_A_GATEWAY, BadCertificate, Connection, Host, NoAnswer, Unreachable, connect
 from .access import GatewayAccess
 from .queues import Queues
 from .request_ids import RequestId
@@ -348,6 +348,14 @@ class Gateways:
                     raise NoAnswer(NOT_A_GATEWAY)
             except Unsupported as error:
                 rejection = error  # the other gateways may have been upgraded
+                continue
+            except BadCertificate as error:
+                message = f"cannot connect to {gateway.name}: {error}"
+                answer: JsonObject = {"doubtful": doubtful}
+                if gateway.access.is_rotating and self._is_authenticated:
+                    rejection = Unavailable(message, 503, {**answer, "reason": "login-rejected"})
+                else:
+                    rejection = Denied(message, 401, answer)
                 continue
             except NoAnswer as error:
                 doubtful = doubtful or not isinstance(error, Unreachable)
