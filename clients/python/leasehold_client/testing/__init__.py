@@ -19,7 +19,7 @@ from ..process import this_process
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-    from .generated.options import JobOptions
+    from ..generated.options import JobOptions
 
 __all__ = ["provide_hold", "provide_turn", "reset", "simulate_outage"]
 
