@@ -28,7 +28,8 @@ CALLS = {
     "retry": "a retry",
 }
 #: The fields that come from the arguments of a call.
-ARGUMENTS = {"key", "keys", "migration", "trigger", "take.rate", "campaign.note", "reason"}
+ARGUMENTS = {"key", "keys", "migration", "trigger", "retry_of", "reason"}
+ARGUMENTS |= {"take.rate", "campaign.note"}
 #: The fields that hand-written code sets. Each gets a constant listing its requests.
 BY_HAND = {"wait_ms": "waitOps", "within": "withinOps", "fingerprint": "payloadOps"}
 OPTION_NAMES = {"ttl_ms": "TTL", "on_deadlock": "FailOnDeadlock", "away": "FailOpen"}

@@ -11,7 +11,7 @@ WIDTH = 120
 
 #: Fields that are arguments of a call, or whose methods are written by hand.
 BY_HAND = {"key", "wait_ms", "within", "on_deadlock"}
-BY_HAND |= {"cron", "zone", "every_ms", "version", "migration", "trigger"}
+BY_HAND |= {"cron", "zone", "every_ms", "version", "migration", "trigger", "retry_of"}
 
 #: Sentences that are added to the description of an option.
 REMARKS = {

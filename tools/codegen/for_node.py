@@ -11,7 +11,7 @@ DECLARATIONS = "clients/node/leasehold-client.d.mts"
 OPERATIONS = ["acquire", "acquire_all", "acquire_any", "campaign", "begin", "idempotent", "freeze"]
 
 #: The fields that the client makes from the arguments of a call.
-HIDDEN = {"key", "keys", "within", "migration", "trigger", "fingerprint"}
+HIDDEN = {"key", "keys", "within", "migration", "trigger", "retry_of", "fingerprint"}
 #: The fields of `HoldOptions`.
 TERMS = {"ttl_ms", "wait_ms", "owner", "max_hold_ms", "on_deadlock"}
 #: The options that are not forwarded to a gateway unchanged.

@@ -12,6 +12,7 @@ KINDS = {"string": "str", "integer": "int", "number": "float", "boolean": "bool"
 
 #: Fields that are not options: hand-written code sets them, or only other clients use them.
 OWN = "key keys ttl_ms wait_ms owner max_hold_ms detached within on_deadlock trigger".split()
+OWN += ["retry_of"]
 #: The options whose default is not None. They are not sent if they are false or empty.
 DEFAULTS = {"shared": "False", "migration": "False", "at_least_ms": "0.0", "retries": "0"}
 DEFAULTS |= {"stored_slots": "False"}

@@ -36,6 +36,8 @@ export interface LockRequest extends LockOptions {
 /** Job options, as passed to a transport. */
 export interface JobRequest extends JobOptions {
   migration?: true;
+  /** The scheduled time of the failed run that this request retries. */
+  retryOf?: string;
 }
 
 /** Idempotency options, as passed to a transport. */

@@ -20,6 +20,7 @@ test("work that fails in each period is not repeated for ever", async () => {
     const key = `always ${noLaterThan}`;
     while (runs === 0) ended = await first.withJob(key, work, options).catch((error) => error);
     assert.ok(ended instanceof RangeError, String(ended));
+    assert.equal(runs, 1, "a retry must not run the next period");
   }));
 });
 

@@ -55,3 +55,14 @@ test("a retry that may have arrived is not resent", { skip: isNative }, async (c
   await assert.rejects(new Client([`http://127.0.0.1:${port}`, addresses[0]]).retryJob("doubtful"), Unavailable);
   await assert.rejects(first.begin("doubtful", { version: "1" }), JobFailed);
 });
+
+test("a paused retry throws the failure", async () => {
+  const work = async () => {
+    await second.pauseJob("halted", { reason: "audit" });
+    throw new RangeError("broken");
+  };
+  const options = { cron: RARE_EVENING, retries: 2 };
+  await assert.rejects(first.withJob("halted", work, { ...options, onSkip: () => assert.fail("skipped") }), RangeError);
+  assert.equal(await first.withJob("halted", work, options), false);
+  await assert.rejects(second.pauseJob("halted", { reason: "both", for: "1h", until: new Date() }), /`for` or `until`/);
+});

@@ -341,9 +341,13 @@ class Calls:
         cancel: Cancel | None = None,
         max_hold: Duration | None = None,
         on_skip: Callable[[Skip], object] | None = None,
+        failed: Turn | None = None,
         **options: Any,
     ) -> Steps[Turn | None]:
+        """`failed` is the caller's own run that this call retries."""
         fields = begin_fields(**options)
+        if failed is not None and failed._scheduled_at:
+            fields["retry_of"] = failed._scheduled_at
         if on_skip is not None and not callable(on_skip):
             raise TypeError(f"`on_skip` must be a function, not {type(on_skip).__name__}")
         transport, _ = self.prepare(key, LockRequest(), seconds := wait_in_seconds(wait), cancel)
@@ -356,7 +360,7 @@ class Calls:
         fields.update({it: in_seconds(it[:-3], fields[it]) for it in fields if it.endswith("_ms")})
         begun = yield from traced(key, transport.begin(key, fields, terms, seconds))
         if isinstance(begun, dict):
-            without_turn(key, begun, on_skip)
+            without_turn(key, begun, on_skip, failed is not None)
             return None
         turn = Turn(transport, key, begun, cancel, "migration" in fields)
         turn._stores_messages = self.options.failure_messages

@@ -472,7 +472,7 @@ class Client(Recipes, JobControls):
 
             client.run_job("report", write_report, every=3600, retries=2)
 
-        Raises the last exception from `work` once `retries` is exhausted. See `begin` for the
+        Raises the last exception from `work` if no retry succeeds. See `begin` for the
         options and the other errors.
         """
         return bool(run_work(self._calls, key, work, options))

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, Protocol, TypeVar, overload
 
 from .blocks import Block, reject_cancel
 from .calls import Calls
-from .errors import JobFailed, JobMissed
+from .errors import Error
 from .jobs.turns import Turn
 from .mistakes.keys import reject_template, reject_unformatted
 from .wishes import DEFAULT_WAIT
@@ -103,7 +103,6 @@ async def require_finished_async(key: str, done: Any, raises: bool = True) -> An
 def run_work(calls: Calls, key: str, work: Callable[[Turn], object], options: Any) -> list[Any]:
     """Calls `work`, with retries. Returns `[result]` if it ran here, and otherwise `[]`."""
     failure: Exception | None = None
-    # Count retries here too, because each new period resets the store's failure count.
     left = options.get("retries") or 0
     while True:
         turn = None
@@ -117,7 +116,12 @@ def run_work(calls: Calls, key: str, work: Callable[[Turn], object], options: An
                     raise lazy_error
                 return [require_finished(key, done)]
         except Exception as error:
-            failure, left = after_failure(error, turn, failure, left)
+            if turn is None and failure is not None and isinstance(error, Error):
+                break  # the retry did not start
+            if turn is None or turn._recorded is not False or left == 0:
+                raise
+            failure, options, left = error, {**options, "failed": turn}, left - 1
+    raise failure
 
 
 async def run_work_async(
@@ -139,23 +143,17 @@ async def run_work_async(
                     raise lazy_error
                 return [await require_finished_async(key, done)]
         except Exception as error:
-            failure, left = after_failure(error, turn, failure, left)
+            if turn is None and failure is not None and isinstance(error, Error):
+                break  # the retry did not start
+            if turn is None or turn._recorded is not False or left == 0:
+                raise
+            failure, options, left = error, {**options, "failed": turn}, left - 1
+    raise failure
 
 
 def for_migration(version: str, options: Any) -> dict[str, Any]:
     """Builds the `begin` options for `migrate`."""
     return {"wait": DEFAULT_WAIT, **options, "version": version, "migration": True}
-
-
-def after_failure(
-    error: Exception, turn: Turn | None, earlier: Exception | None, left: int
-) -> tuple[Exception, int]:
-    """Raises unless the work should be retried. Returns the error and the retries left."""
-    if turn is None and earlier is not None and isinstance(error, (JobFailed, JobMissed)):
-        raise earlier from None
-    if turn is None or turn._recorded is not False or left == 0:
-        raise error
-    return error, left - 1
 
 
 class Decorator:

@@ -24,10 +24,10 @@ class JobsTest(SiteTest):
                     self.first.run_job(f"always {late}", work, **options)
                 except (ZeroDivisionError, JobMissed) as ended:
                     error = ended
-            return type(error)
+            return type(error), len(begun)
 
         with ThreadPoolExecutor() as pool:
-            self.assertEqual(list(pool.map(outcome, (None, 0.5))), [ZeroDivisionError] * 2)
+            self.assertEqual(list(pool.map(outcome, (None, 0.5))), [(ZeroDivisionError, 1)] * 2)
 
     @gateway_only
     def test_a_wait_for_a_job_makes_nobody_late(self):

@@ -4,7 +4,7 @@ import asyncio
 import http.server
 from datetime import date, datetime, timedelta, timezone
 
-from leasehold_client import Client, Invalid, JobFailed, JobMissed, Unavailable, current_turn
+from leasehold_client import Client, Invalid, JobFailed, JobMissed, Turn, Unavailable, current_turn
 
 from tests.site import SiteTest, gateway_only, in_thread
 
@@ -13,6 +13,37 @@ RARE_EVENING = "CRON_TZ=America/New_York 0 30 23 1 7 ? 2020,2999"
 
 
 class PeriodsTest(SiteTest):
+    def test_a_paused_retry_raises_the_failure(self) -> None:
+        def work(_: object) -> None:
+            self.second.pause_job("halted", "audit")
+            raise ZeroDivisionError from KeyError()
+
+        with self.assertRaises(ZeroDivisionError) as raised:
+            self.first.run_job("halted", work, cron=RARE_EVENING, retries=2, on_skip=self.fail)
+        self.assertIsInstance(raised.exception.__cause__, KeyError)
+        self.assertFalse(self.first.run_job("halted", work, cron=RARE_EVENING, retries=2))
+
+    def test_a_retry_that_is_running_elsewhere_is_no_success(self) -> None:
+        others = []
+
+        def work(turn: Turn) -> None:
+            turn.fail()
+            others.append(self.second.begin("taken", version="1", retries=2))
+            raise ZeroDivisionError
+
+        with self.assertRaises(ZeroDivisionError):
+            self.first.run_job("taken", work, version="1", retries=2)
+        assert others[0] is not None
+        others[0].succeed()
+
+    def test_a_retry_that_succeeded_elsewhere_is_skipped(self) -> None:
+        def work(turn: Turn) -> None:
+            turn.fail()
+            self.assertTrue(self.second.run_job("helped", id, version="1", retries=2))
+            raise ZeroDivisionError
+
+        self.assertFalse(self.first.run_job("helped", work, version="1", retries=2))
+
     def test_a_retried_job_keeps_its_scheduled_day(self) -> None:
         runs = []
 

@@ -264,13 +264,13 @@ fn a_host_repeats_its_failed_run_whatever_at_least_says() {
     assert_eq!((done.code, lines(&lab, "log")), (Some(3), 5), "{done:?}");
 }
 
-/// The failures count from zero in each period. So the command was repeated for ever.
+/// A retry must not run the next period instead of the one that failed.
 #[test]
 fn a_command_that_fails_in_each_period_is_not_repeated_for_ever() {
     let lab = Lab::new();
     let flags = ["--every", "1s", "--retry-failed", "1"];
     let done = lab.run(&once(&flags, "echo ran >> log; sleep 1; test $(wc -l < log) = 4"));
-    assert_eq!((done.code, lines(&lab, "log")), (Some(1), 2), "{done:?}");
+    assert_eq!((done.code, lines(&lab, "log")), (Some(1), 1), "{done:?}");
 }
 
 #[test]

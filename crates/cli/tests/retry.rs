@@ -204,3 +204,24 @@ fn a_gateway_checks_the_zones_that_its_caller_reports() {
         assert_eq!(gateway.post("/v1/jobs/report/begin", &body).status, status, "{body}");
     }
 }
+
+#[test]
+fn a_run_whose_retry_cannot_start_reports_its_failure() {
+    for has_gateway in [false, true] {
+        let lab = Lab::new();
+        let gateway = has_gateway.then(|| lab.gateway(&[]));
+        let url = gateway.as_ref().map_or_else(|| lab.store(), Gateway::url);
+        let once = |key: &str, every: &str, script: &str| {
+            let flags = ["once", key, "--every", every, "--retries", "2"];
+            lab.run_through(&url, &[&flags[..], &["--", "sh", "-c", script]].concat())
+        };
+        let program = env!("CARGO_BIN_EXE_leasehold");
+        let script = format!("'{program}' pause paused --reason audit && exit 3");
+        shows(&once("paused", "8000h", &script), 3, &["was not run because it is paused"]);
+
+        let script = "test -e failed && exit 0; touch failed; sleep 1; exit 3";
+        shows(&once("late", "1s", script), 3, &["its period ends before it can be retried"]);
+        shows(&once("late", "1s", "echo attempt $LEASEHOLD_ATTEMPT"), 0, &["attempt 1"]);
+        shows(&once("in-time", "8000h", "test $LEASEHOLD_ATTEMPT = 2"), 0, &["will be retried"]);
+    }
+}

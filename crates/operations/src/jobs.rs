@@ -38,6 +38,10 @@ pub struct JobRequest {
     /// How many times later callers retry a failed run within its period. Default: 0.
     #[serde(default)]
     pub retries: u32,
+    /// The `scheduled_at` of the caller's failed run, if this request retries it. If that period
+    /// ends first, the request is `missed` instead of starting the next period.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub retry_of: Option<String>,
     /// Skip a period that started more than this long ago and has not run (`missed`). Default: no
     /// limit, so a first request at noon still runs the 3:00 job. Pass 300000 to match `leasehold
     /// once --cron`, whose `--no-later-than` defaults to 5 minutes.
@@ -110,6 +114,17 @@ impl JobRequest {
         has_times.then(|| self.schedule_with(None))?.inspect_err(warn).ok()
     }
 
+    /// Parses `retry_of` into a Unix time.
+    fn retried_period(&self) -> Result<Option<Duration>> {
+        let Some(text) = &self.retry_of else { return Ok(None) };
+        let time = text.parse::<jiff::Timestamp>().ok();
+        let Some(millis) = time.and_then(|time| u64::try_from(time.as_millisecond()).ok()) else {
+            let detail = "`retry_of` is not a valid time. Pass the failed run's `scheduled_at`";
+            return Err(Error::new(ErrorKind::Invalid, "start the job", detail));
+        };
+        Ok(Some(Duration::from_millis(millis)))
+    }
+
     /// Builds the job, with the TTL and owner of `client`. The time that the caller has already
     /// `waited` is added to `no_later_than_ms`, so waiting cannot make it miss the period.
     pub fn job(
@@ -129,6 +144,7 @@ impl JobRequest {
         let job = if self.migration { job.purpose(Purpose::Migration) } else { job };
         let job = if self.trigger { job.purpose(Purpose::Periodic) } else { job };
         let job = self.trigger_schedule().into_iter().fold(job, leasehold::Job::triggered_by);
+        let job = self.retried_period()?.into_iter().fold(job, leasehold::Job::retry_of);
         Ok(late.into_iter().fold(job, leasehold::Job::no_later_than))
     }
 }

@@ -2,7 +2,7 @@
 "use strict";
 
 const { blocks, holdsKey } = require("../blocks.cjs");
-const { JobFailed, JobMissed, Nested, skipOf } = require("../errors.cjs");
+const { LeaseholdError, Nested, skipOf } = require("../errors.cjs");
 const { Turn } = require("../held.cjs");
 const { checkKey, checkOptions, checkOwnKey, whole } = require("../input.cjs");
 const { traced } = require("../spans.cjs");
@@ -32,21 +32,25 @@ async function begin(context, key, { onSkip, outsideEffect = false, ...options }
 
 /** @param {Context} context @param {string} key @param {Work} work @param {JobRequest} options */
 async function runJob(context, key, work, options) {
-  /** @type {unknown} */
-  let failure;
+  /** @type {{ error: unknown } | null} */
+  let failed = null;
+  let request = options;
   const closeCount = context.closeCount;
-  // Count retries here too, because each new period resets the store's failure count.
   for (let left = options.retries ?? 0; ; left -= 1) {
-    const turn = await begin(context, key, options).catch((error) => {
-      const isSettled = error instanceof JobFailed || error instanceof JobMissed;
-      throw isSettled ? (failure ?? error) : error;
+    const turn = await begin(context, key, request).catch((error) => {
+      throw failed && error instanceof LeaseholdError ? failed.error : error;
     });
     if (turn === null) return false;
     try {
-      const failed = await run(context, turn, work, options);
+      failed = await run(context, turn, work, options);
       if (!failed) return true;
       if (left === 0 || closeCount !== context.closeCount) throw failed.error;
-      failure = failed.error;
+      const { error } = failed;
+      // A retry may only skip work that is done.
+      request = { ...options, retryOf: turn.scheduledAt?.toISOString(), onSkip(skip) {
+        if (skip.reason !== "done") throw error;
+        options.onSkip?.(skip);
+      } };
     } finally {
       turn._isInBlock = false;
     }
@@ -86,6 +90,7 @@ async function pauseJob(context, key, options) {
   const { reason, for: length, until } = checkOptions(options, ["reason", "for", "until"]);
   // An invalid date would be sent as null, and pause the job forever.
   if (until !== undefined && !Number.isFinite(until?.getTime?.())) throw new TypeError("`until` must be a valid Date");
+  if (length !== undefined && until !== undefined) throw new TypeError("pass either `for` or `until`, not both");
   const fields = { reason, for_ms: whole(length), until_unix_ms: until?.getTime() };
   return (await context.transport.controlJob("pause", key, fields)).pause;
 }

@@ -235,10 +235,13 @@ def exit_code_of(error: BaseException) -> int | None:
     return error.code & 0xFF
 
 
-def without_turn(key: str, response: JsonObject, on_skip: Callable[[Skip], object] | None) -> None:
-    """Handles a `begin` that did not start a run, by raising its error or calling `on_skip`."""
+def without_turn(
+    key: str, response: JsonObject, on_skip: Callable[[Skip], object] | None, is_retry: bool
+) -> None:
+    """Handles a `begin` that did not start a run, by raising its error or calling `on_skip`. A
+    retry may only skip work that is done."""
     message = response["message"]
-    if response["action"] != "skip":
+    if response["action"] != "skip" or (is_retry and response["reason"] != "done"):
         raise ERROR_CLASSES.get(str(response.get("error")), Error)(message, answer=response)
     if on_skip is not None:
         on_skip(Skip(response["reason"], message))

@@ -1,5 +1,6 @@
 """Helpers for unit tests on the `memory:` store. They raise Invalid for a client of any other
-store, before they have any effect. They never wait, so async tests can call them too."""
+store, before they have any effect. They never wait, so async tests can call them too, with a
+plain `with`."""
 
 from __future__ import annotations
 
@@ -67,7 +68,8 @@ def provide_hold(client: Client, key: str, *more_keys: str) -> Iterator[Held]:
 @contextlib.contextmanager
 def provide_turn(client: Client, key: str, **options: Unpack[JobOptions]) -> Iterator[Turn]:
     """Starts a run like `Client.begin`, and makes it the `current_turn()` of a `with` block. It
-    records no result, so the job stays due. Raises Invalid if the job would be skipped."""
+    records no result, so the job stays due, but the next run has a higher `attempt`. Raises Invalid
+    if the job would be skipped."""
     memory_transports(client)
     if (turn := client.begin(key, **options)) is None:
         raise Invalid(f"the job {key!r} is not due, or is already running. Reset the store first.")

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use futures::{FutureExt as _, TryFutureExt as _};
 use leasehold::{
-    Ahead, Begin, Client, Delivery, ErrorKind, Guard, IdempotencyKey, Key, Lock, Moment, clock,
+    Ahead, Begin, Client, Delivery, ErrorKind, Guard, IdempotencyKey, Key, Lock, clock,
 };
 use leasehold_operations::json::millis;
-use leasehold_operations::{ANSWER, IdempotentRequest, LockRequest};
-use leasehold_remote::{JobStart, Need, Remote, Skip, Waiter};
+use leasehold_operations::{ANSWER, IdempotentRequest, LockRequest, RunInfo};
+use leasehold_remote::{JobStart, Need, Remote, Waiter};
 
 use crate::args::{
     ChoiceArgs, CommandArgs, Common, IdempotentArgs, KeyWithSharing, OnceArgs, Sharing,
@@ -23,7 +23,7 @@ use crate::exec::execution::{self, CommandHold, Execution};
 use crate::exec::guardian::Guardian;
 use crate::exec::holds::Hold;
 use crate::exec::hooks::Monitor;
-use crate::exec::job;
+use crate::exec::job::{self, JobCall};
 use crate::exec::payload::Payload;
 use crate::exec::result::{self, IdempotentWork, WorkWithResult};
 use crate::exec::signals::Signals;
@@ -45,8 +45,7 @@ pub(crate) enum CommandClaim<'a> {
     Any(&'a [Key], &'a Sharing),
     Idempotent(&'a IdempotentArgs, Option<&'a Payload>),
     Leadership(&'a Key),
-    /// A job, and when this host requested it.
-    Job(&'a OnceArgs, Moment),
+    Job(&'a OnceArgs, JobCall),
 }
 
 impl CommandClaim<'_> {
@@ -95,7 +94,7 @@ impl CommandClaim<'_> {
                 build_idempotency_key(client, args, *payload)?.lock().clone()
             }
             Self::Leadership(name) => client.election((*name).clone())?.lock().clone(),
-            Self::Job(once, requested_at) => job::job(client, once, *requested_at)?.lock().clone(),
+            Self::Job(once, call) => job::job(client, once, call)?.lock().clone(),
         };
         Ok(vec![lock.note(note)?])
     }
@@ -106,12 +105,14 @@ impl CommandClaim<'_> {
         backend: &Backend,
         output: Output,
     ) -> leasehold::Result<Option<Outcome>> {
-        let (Self::Job(once, requested_at), Backend::Store(client)) = (self, backend) else {
+        let (Self::Job(once, call), Backend::Store(client)) = (self, backend) else {
             return Ok(None);
         };
-        let job = job::job(client, once, *requested_at)?;
+        let job = job::job(client, once, call)?;
         match job.look().await {
-            Ok(Some(settled)) => Ok(Some(job::explain_skip(once, &job, settled, output).await)),
+            Ok(Some(settled)) => {
+                Ok(Some(job::explain_skip(once, call, &job, settled, output).await))
+            }
             Err(error) if !error.is_transient() => Err(error),
             // The lock wait that follows either retries a transient error or reports it.
             _ => Ok(None),
@@ -127,15 +128,14 @@ impl CommandClaim<'_> {
         output: Output,
     ) -> Option<Outcome> {
         let client = backend.client()?;
-        let (Self::Job(once, requested_at), exit::BUSY | exit::TIMEOUT) = (self, failure.code)
-        else {
+        let (Self::Job(once, call), exit::BUSY | exit::TIMEOUT) = (self, failure.code) else {
             return None;
         };
-        let job = job::job(client, once, *requested_at).ok().filter(|_| once.version.is_some())?;
+        let job = job::job(client, once, call).ok().filter(|_| once.version.is_some())?;
         let head = tokio::time::timeout(ANSWER, client.store().head(&once.key, 1)).await;
         let begin = Begin::behind(Ahead::new(None, head.ok()?.ok()?.line.holders.pop(), false));
         job.no_turn(&begin)?.error?;
-        Some(job::explain_skip(once, &job, begin, output).await)
+        Some(job::explain_skip(once, call, &job, begin, output).await)
     }
 
     /// Turns the granted locks into the command's hold, starting the leadership term or job run.
@@ -155,14 +155,14 @@ impl CommandClaim<'_> {
                 let election = client.election((*name).clone())?;
                 CommandHold::Leadership(election.take_office(guard).await?)
             }
-            Self::Job(once, requested_at) => {
-                let job = job::job(client, once, *requested_at)?;
+            Self::Job(once, call) => {
+                let job = job::job(client, once, call)?;
                 match job.take_turn(guard).await? {
                     Begin::Turn(turn) => CommandHold::Turn(turn),
                     Begin::TooSoon(_) => return Ok(ClaimResult::Recheck),
                     settled => {
                         return Ok(ClaimResult::Exit(
-                            job::explain_skip(once, &job, settled, output).await,
+                            job::explain_skip(once, call, &job, settled, output).await,
                         ));
                     }
                 }
@@ -172,12 +172,11 @@ impl CommandClaim<'_> {
 
     /// Whether this is a failed job with a retry left after `retries` retries.
     async fn can_retry(&self, backend: &Backend, retries: u32) -> bool {
-        let Self::Job(once, requested_at) = self else { return false };
-        // The stored failure count resets in each period. Without a local count, a failing command
-        // whose runs end in a later period would be retried forever.
+        let Self::Job(once, call) = self else { return false };
+        // The stored failure count can be reset, or be unreadable through a gateway.
         retries < once.retry_failed
             && match backend {
-                Backend::Store(client) => job::can_retry(client, once, *requested_at).await,
+                Backend::Store(client) => job::can_retry(client, once, call).await,
                 Backend::Gateway(remote) => remote.may_retry(&once.key, once.retry_failed).await,
             }
     }
@@ -205,9 +204,6 @@ fn map_work<T>(
 enum ClaimResult {
     Hold(Box<CommandHold>),
     Exit(Outcome),
-    /// A gateway reports that the job has no retries left. If this process ran the last attempt, it
-    /// exits with that attempt's outcome instead.
-    NoRetryLeft(Outcome),
     /// Another host ran the job in the meantime. The next check waits until the job is due again,
     /// or reports why it is skipped.
     Recheck,
@@ -299,8 +295,29 @@ struct CommandRunner<'a> {
 }
 
 impl CommandRunner<'_> {
+    /// If the retry of a failed run does not start, returns that run's outcome, unless another host
+    /// has done the job or this process was interrupted.
     async fn run_with_retries(&self, signals: &mut Signals) -> exit::Result {
-        let (mut waited, mut retries, mut failed) = (Duration::ZERO, 0, None);
+        let mut failed = None;
+        let ended = self.run_attempts(&mut failed, signals).await;
+        let Some(failed) = failed else { return ended };
+        match ended {
+            Ok(outcome @ (Outcome::Code(0) | Outcome::Interrupted(_))) => Ok(outcome),
+            Ok(_) => failed,
+            Err(failure) => {
+                self.output.error(format_args!("the job failed and was not retried: {failure}"));
+                failed
+            }
+        }
+    }
+
+    /// Keeps a failed run's outcome in `failed` until its retry starts.
+    async fn run_attempts(
+        &self,
+        failed: &mut Option<exit::Result>,
+        signals: &mut Signals,
+    ) -> exit::Result {
+        let (mut waited, mut retries) = (Duration::ZERO, 0);
         loop {
             // Start the guardian first, so that its startup overlaps with the store request.
             let guardian = Guardian::start().map_err(|error| {
@@ -326,6 +343,12 @@ impl CommandRunner<'_> {
             }
             match claim.map_err(Failure::before_command_start)? {
                 ClaimResult::Hold(hold) => {
+                    *failed = None;
+                    let scheduled_at = match &*hold {
+                        CommandHold::Turn(turn) => RunInfo::from(turn).scheduled_at,
+                        CommandHold::RemoteTurn(turn) => turn.run.scheduled_at.clone(),
+                        _ => None,
+                    };
                     let ended = self.run(*hold, guardian, signals).await;
                     let again = self.claimed.can_retry(&self.backend, retries);
                     if signals.run_cleanup(again).await != Some(true)
@@ -334,11 +357,14 @@ impl CommandRunner<'_> {
                         return ended;
                     }
                     self.output.note("the job failed and will be retried after a delay");
-                    (waited, retries, failed) = (Duration::ZERO, retries + 1, Some(ended));
+                    if let CommandClaim::Job(_, call) = self.claimed {
+                        call.set_failed(scheduled_at);
+                    }
+                    *failed = Some(ended);
+                    (waited, retries) = (Duration::ZERO, retries + 1);
                 }
                 ClaimResult::Recheck => waited += clock::now().since(requested_at),
                 ClaimResult::Exit(outcome) => return Ok(outcome),
-                ClaimResult::NoRetryLeft(outcome) => return failed.unwrap_or(Ok(outcome)),
             }
         }
     }
@@ -465,7 +491,7 @@ impl CommandRunner<'_> {
         signals: &mut Signals,
     ) -> Result<ClaimResult, Failure> {
         let (wait_time, output) = (self.settings.wait, self.output);
-        let CommandClaim::Job(once, requested_at) = self.claimed else {
+        let CommandClaim::Job(once, call) = self.claimed else {
             let wanted = (&*self.requests, self.claimed.need());
             return Ok(
                 match waiting::wait_for_leases(remote, wanted, wait_time, signals, output).await? {
@@ -478,9 +504,9 @@ impl CommandRunner<'_> {
                 },
             );
         };
-        let request = job::full_request(once)?;
+        let request = call.request(once)?;
         let begin = async |waiter: Waiter<'_>| {
-            remote.begin_job(&once.key, &request, *requested_at, &waiter).await
+            remote.begin_job(&once.key, &request, call.requested_at, &waiter).await
         };
         Ok(match waiting::wait_at_gateway(None, wait_time, signals, output, begin).await? {
             WaitOutcome::Held(JobStart::Turn(turn)) => {
@@ -488,13 +514,7 @@ impl CommandRunner<'_> {
             }
             WaitOutcome::Held(JobStart::NoTurn { why, is_error, times }) => {
                 let code = if is_error { exit::FAILED } else { 0 };
-                let outcome = job::report_skip(once, &why, code, times.as_ref(), output);
-                let has_failed = matches!(*why, Skip::Failed(_));
-                if has_failed {
-                    ClaimResult::NoRetryLeft(outcome)
-                } else {
-                    ClaimResult::Exit(outcome)
-                }
+                ClaimResult::Exit(job::report_skip(once, call, &why, code, times.as_ref(), output))
             }
             WaitOutcome::Interrupted(signal) => ClaimResult::Exit(Outcome::Interrupted(signal)),
         })

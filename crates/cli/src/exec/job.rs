@@ -1,5 +1,6 @@
 //! Builds a job from the `once` flags, and explains why a job was skipped.
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use leasehold::internal::input::quoted;
@@ -11,7 +12,7 @@ use leasehold_remote::Skip;
 use crate::args::OnceArgs;
 use crate::config::settings::Settings;
 use crate::duration::{WaitTime, show, show_time};
-use crate::exit::{Failure, Outcome};
+use crate::exit::{FAILED, Failure, Outcome};
 use crate::output::{Output, printable};
 
 /// The default `--no-later-than`.
@@ -21,17 +22,35 @@ const DEFAULT_CRON_LATENESS: Duration = Duration::from_mins(5);
 /// message.
 const TIMES_READ_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Builds the job. The time since `requested_at` does not count as a late start, because this host
-/// spent it waiting, or running the job for an earlier period.
-pub(crate) fn job(
-    client: &Client,
-    args: &OnceArgs,
-    requested_at: Moment,
-) -> leasehold::Result<Job> {
-    full_request(args)?.job(client, args.key.clone(), clock::now().since(requested_at))
+/// The state of one `once` command across its attempts.
+pub(crate) struct JobCall {
+    pub(crate) requested_at: Moment,
+    /// Set when the first attempt has failed, to its scheduled time if the job is periodic.
+    retry_of: OnceLock<Option<String>>,
 }
 
-pub(crate) fn full_request(args: &OnceArgs) -> leasehold::Result<JobRequest> {
+impl JobCall {
+    pub(crate) const fn new(requested_at: Moment) -> Self {
+        Self { requested_at, retry_of: OnceLock::new() }
+    }
+
+    /// Makes all further requests retries of the run with this scheduled time.
+    pub(crate) fn set_failed(&self, scheduled_at: Option<String>) {
+        self.retry_of.get_or_init(|| scheduled_at);
+    }
+
+    pub(crate) fn request(&self, args: &OnceArgs) -> leasehold::Result<JobRequest> {
+        Ok(JobRequest { retry_of: self.retry_of.get().cloned().flatten(), ..full_request(args)? })
+    }
+}
+
+/// Builds the job. The time since the call started does not count as a late start, because this
+/// host spent it waiting.
+pub(crate) fn job(client: &Client, args: &OnceArgs, call: &JobCall) -> leasehold::Result<Job> {
+    call.request(args)?.job(client, args.key.clone(), clock::now().since(call.requested_at))
+}
+
+fn full_request(args: &OnceArgs) -> leasehold::Result<JobRequest> {
     let no_later_than_ms = max_lateness(args, &schedule(args)?).map(millis);
     let mut request = JobRequest { no_later_than_ms, ..request(args) };
     if request.cron.is_some() {
@@ -105,8 +124,8 @@ fn max_lateness(args: &OnceArgs, schedule: &Schedule) -> Option<Duration> {
 
 /// Whether the last run failed and may be retried. The exit code is not enough to decide this,
 /// because an interrupted run has not failed, while a run that reached `--max-hold` has.
-pub(crate) async fn can_retry(client: &Client, args: &OnceArgs, requested_at: Moment) -> bool {
-    let Ok(job) = job(client, args, requested_at) else { return false };
+pub(crate) async fn can_retry(client: &Client, args: &OnceArgs, call: &JobCall) -> bool {
+    let Ok(job) = job(client, args, call) else { return false };
     let failed =
         |run: leasehold::Run| run.state == RunState::Failed && run.failures <= args.retry_failed;
     job.last().await.is_ok_and(|run| run.is_some_and(failed))
@@ -123,6 +142,7 @@ fn shell_quote(word: &str) -> String {
 /// Reports why the job was skipped, and returns the matching exit code.
 pub(crate) async fn explain_skip(
     args: &OnceArgs,
+    call: &JobCall,
     job: &Job,
     begin: Begin,
     output: Output,
@@ -136,18 +156,20 @@ pub(crate) async fn explain_skip(
         .map(Times::from);
     let error = job.no_turn(&begin).and_then(|no_turn| no_turn.error);
     let code = error.map_or(0, |kind| ErrorCodes::of_kind(kind).program);
-    report_skip(args, &Skip::new(&args.key, begin), code, times.as_ref(), output)
+    report_skip(args, call, &Skip::new(&args.key, begin), code, times.as_ref(), output)
 }
 
 /// Like [`explain_skip`], for a job whose exit code and scheduled times are known.
 pub(crate) fn report_skip(
     args: &OnceArgs,
+    call: &JobCall,
     skip: &Skip,
     code: u8,
     times: Option<&Times>,
     output: Output,
 ) -> Outcome {
-    let key = args.key.as_str();
+    let (key, is_retry) = (args.key.as_str(), call.retry_of.get().is_some());
+    let code = if is_retry && !matches!(skip, Skip::Done(_)) { FAILED } else { code };
     // These messages differ from the library's because they name CLI flags.
     let mut message = match skip {
         Skip::Done(run) if args.version.as_ref().is_some_and(|version| *version != run.period) => {
@@ -175,6 +197,9 @@ pub(crate) fn report_skip(
         }
         Skip::Paused(pause) => {
             format!("{key:?} was not run because it is {}", describe_pause(pause))
+        }
+        Skip::Missed if is_retry => {
+            format!("{key:?} failed, and its period ends before it can be retried")
         }
         Skip::Missed => describe_missed(args, times),
     };

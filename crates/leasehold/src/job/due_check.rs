@@ -41,9 +41,13 @@ impl Job {
         let state = if holds { state.map(JobState::without_runner) } else { state };
         let now = reading.at.unwrap_or_else(clock::wall);
         let period = self.schedule.period(now)?;
-        // A trigger just before the next period belongs to that period.
-        let early = period.early(now).map(Due::Soon);
-        let due = early.unwrap_or_else(|| self.due(now, &period, state.as_ref()));
+        let retried = self.retried_period.filter(|_| self.schedule.version_name().is_none());
+        let due = match (retried, period.early(now)) {
+            (Some(begins), _) => self.due_for_retry(begins, now, &period, state.as_ref()),
+            // A trigger just before the next period belongs to that period.
+            (None, Some(wait)) => Due::Soon(wait),
+            (None, None) => self.due(now, &period, state.as_ref()),
+        };
         let version = reading.written.map(|written| written.version);
         Ok(DueCheck { now, period, due, state, version, pause })
     }
@@ -68,6 +72,25 @@ impl Job {
             return rule::due_for_trigger(now, period, last.as_ref(), done, policy);
         }
         rule::due(now, period, last.as_ref(), done, policy)
+    }
+
+    /// Like [`Job::due`], for a caller that may only run the period that started at `begins`.
+    fn due_for_retry(
+        &self,
+        begins: Duration,
+        now: Duration,
+        period: &Period,
+        state: Option<&JobState>,
+    ) -> Due {
+        if period.begins != Some(begins) {
+            let last = state.map(JobState::last).filter(|it| it.period_begins == Some(begins));
+            return if last.is_some_and(|it| it.ok == Some(true)) { Due::Ran } else { Due::Missed };
+        }
+        let is_over_after = |wait| period.next.is_some_and(|next| next <= now.saturating_add(wait));
+        match self.due(now, period, state) {
+            Due::Soon(wait) if is_over_after(wait) => Due::Missed,
+            due => due,
+        }
     }
 
     /// Describes the run that `state` records as started.

@@ -98,6 +98,7 @@ pub struct Job {
     alarms: Alarms,
     purpose: Purpose,
     trigger: Option<Schedule>,
+    retried_period: Option<Duration>,
 }
 
 /// The result of trying to start a job.
@@ -150,7 +151,7 @@ impl Job {
         records::ensure_not_internal(lock.handle().store(), "create the job", lock.key())?;
         let purpose = schedule.version_name().map_or(Purpose::Periodic, |_| Purpose::Version);
         let (policy, alarms) = Default::default();
-        Ok(Self { lock, schedule, policy, alarms, purpose, trigger: None })
+        Ok(Self { lock, schedule, policy, alarms, purpose, trigger: None, retried_period: None })
     }
 
     /// Returns the job's lock.
@@ -174,7 +175,8 @@ impl Job {
     ///
     /// The next client to start the job performs the retry, so call [`Job::begin`] again after a
     /// failure. It waits for a backoff that doubles from 1 to 30 seconds. A version is also treated
-    /// as failed if a later version succeeds first.
+    /// as failed if a later version succeeds first. Once the period is over, the next turn belongs to
+    /// a new one, as [`Turn::scheduled_at`] shows.
     #[must_use]
     pub const fn retry_failed(mut self, times: u32) -> Self {
         self.policy.retries = times;
@@ -235,6 +237,15 @@ impl Job {
     #[must_use]
     pub fn triggered_by(mut self, schedule: Schedule) -> Self {
         self.trigger = Some(schedule);
+        self
+    }
+
+    /// Declares that the caller is retrying its failed run of the period that started at `begins`.
+    /// It then gets [`Begin::Missed`] instead of a turn for another period. A version ignores this.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn retry_of(mut self, begins: Duration) -> Self {
+        self.retried_period = Some(begins);
         self
     }
 

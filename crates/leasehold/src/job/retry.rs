@@ -57,8 +57,8 @@ pub(crate) async fn retry(
         if records::write(handle, job, Provided::Unchanged(snapshot.version), &record).await? {
             let holder = handle.holder(job).await.ok().flatten();
             let when = match (snapshot.active_pause(), holder) {
-                (Some(_), _) => " after it has been resumed",
-                (_, Some(holder)) if holder.is_freeze() => " after it has been unfrozen",
+                (Some(_), _) => ", once it is resumed",
+                (_, Some(holder)) if holder.is_freeze() => ", once it is unfrozen",
                 _ => "",
             };
             let detail = if snapshot.state.trigger().is_some() {

@@ -80,7 +80,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
         return runInfo().attempt();
     }
 
-    private Lease.RunInfo runInfo() {
+    final Lease.RunInfo runInfo() {
         if (!lease.isRun()) {
             throw new IllegalStateException("the hold on \"" + key() + "\" is not a job run. Use the job's own hold");
         }

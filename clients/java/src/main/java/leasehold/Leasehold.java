@@ -337,15 +337,14 @@ public final class Leasehold implements AutoCloseable {
     /**
      * Runs a job if it is due, records the outcome, and returns whether this call did the work. See {@link Schedule}
      * for an example, and {@link #begin} for skips and errors. An exception from the work is rethrown once no retry is
-     * possible, and an {@link Error} immediately. Another process may take over a retry. If the thread is interrupted,
+     * possible, and an {@link Error} immediately. A retry never runs a later period. If the thread is interrupted,
      * the job is released for another process to run, even if the work returns normally.
      *
      * @throws LostException if the outcome may not have been recorded, so the job may run again
      */
     public <E extends Exception> boolean runJob(String key, Schedule schedule, LockOptions options, Task<E> work)
             throws E, InterruptedException {
-        return Run.<E>runWithRetries(() -> begin(key, schedule, options), schedule.retries(),
-                run -> runInScope(run, work));
+        return Run.<E>runWithRetries(next -> begin(key, next, options), schedule, run -> runInScope(run, work));
     }
 
     /** Returns a rate limiter for a key, with a rate such as {@code 100/s}. This does not send a request. */

@@ -101,7 +101,7 @@ public final class Run extends Hold {
 
     /** Starts the next run of a job. */
     interface Source {
-        Optional<Run> begin() throws InterruptedException;
+        Optional<Run> begin(Schedule schedule) throws InterruptedException;
     }
 
     Run(Session session, Lease lease, Connection connection, boolean isUntilCommit) {
@@ -176,19 +176,19 @@ public final class Run extends Hold {
     }
 
     /** Runs the work, retrying with new runs from {@code source} until it succeeds or no retries are left. */
-    static <E extends Exception> boolean runWithRetries(Source source, int retries, Leasehold.Task<E> work)
+    static <E extends Exception> boolean runWithRetries(Source source, Schedule schedule, Leasehold.Task<E> work)
             throws E, InterruptedException {
-        Optional<Run> begun = source.begin();
+        Optional<Run> begun = source.begin(schedule);
         for (int failures = 0; begun.isPresent(); failures++) {
             try (Run run = begun.get()) {
                 try {
                     work.run(run);
                 } catch (Exception e) {
-                    if (!run.afterFailure(e) || failures >= retries) {
+                    if (!run.afterFailure(e) || failures >= schedule.retries()) {
                         throw e;
                     }
                     try {
-                        begun = source.begin();
+                        begun = source.begin(schedule.ofRetry(run.runInfo().scheduledAt()));
                     } catch (LeaseholdException rejection) {
                         e.addSuppressed(rejection);
                         throw e;

@@ -134,6 +134,16 @@ public final class Schedule {
         return (version == null ? this : with("version", version)).with("trigger", true);
     }
 
+    /** Restricts a retry to the failed run's period, if it has one. A retry may only skip work that is done. */
+    Schedule ofRetry(String scheduledAt) {
+        return (scheduledAt == null ? this : with("retry_of", scheduledAt)).onSkip(skip -> {
+            if (!skip.reason().equals("done")) {
+                throw new LeaseholdException("job-missed", skip.message());
+            }
+            onSkip.accept(skip);
+        });
+    }
+
     Consumer<Skip> onSkip() {
         return onSkip;
     }

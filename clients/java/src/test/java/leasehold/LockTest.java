@@ -240,6 +240,27 @@ class LockTest {
     }
 
     @Test
+    void aPausedRetryThrowsTheFailure() {
+        Schedule schedule = Schedule.every(Duration.ofDays(300)).retries(2);
+        IOException failure = assertThrows(IOException.class, () -> client.runJob("job", schedule, hold -> {
+            client.job("job").pause("audit");
+            throw new IOException();
+        }));
+        assertTrue(failure.getSuppressed()[0].getMessage().contains("is paused"));
+    }
+
+    @Test
+    void aRetryDoesNotRunTheNextPeriod() {
+        AtomicInteger runs = new AtomicInteger();
+        Schedule schedule = Schedule.every(Duration.ofSeconds(1)).retries(2); // no longer than the backoff
+        IOException failure = assertThrows(IOException.class, () -> client.runJob("job", schedule, hold -> {
+            throw new IOException("run " + runs.incrementAndGet());
+        }));
+        assertEquals("run 1", failure.getMessage());
+        assertEquals("job-missed", ((LeaseholdException) failure.getSuppressed()[0]).problem());
+    }
+
+    @Test
     void anErrorFailsAJob() {
         assertThrows(NoClassDefFoundError.class, () -> client.runJob("job", Schedule.version("1"), hold -> {
             throw new NoClassDefFoundError();
