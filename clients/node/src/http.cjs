@@ -172,7 +172,7 @@ class GatewayTransport {
   /** @type {Transport["begin"]} */
   begin(key, options) {
     /** @type {import("./transport.js").JsonObject} */
-    const fields = { ...plainFields("begin", options), migration: options.migration, retry_of: options.retryOf };
+    const fields = { ...plainFields("begin", options), migration: options.migration, retry_of: options.retry_of };
     if (fields.cron && !fields.zone) {
       // From these, the gateway decides whether the expression needs a zone.
       const zones = [process.env.CRON_TZ, new Intl.DateTimeFormat().resolvedOptions().timeZone];

@@ -278,7 +278,7 @@ class NativeTransport {
 
   /** @type {Transport["begin"]} */
   async begin(key, options) {
-    const answer = await this.#send("begin", { key, retry_of: options.retryOf }, options, 0);
+    const answer = await this.#send("begin", { key }, options, 0);
     return valueOf(answer).holds ? { lease: leases([key], answer, options)[0] } : answer.value;
   }
 

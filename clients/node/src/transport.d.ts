@@ -37,7 +37,7 @@ export interface LockRequest extends LockOptions {
 export interface JobRequest extends JobOptions {
   migration?: true;
   /** The scheduled time of the failed run that this request retries. */
-  retryOf?: string;
+  retry_of?: string;
 }
 
 /** Idempotency options, as passed to a transport. */

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { Client, Invalid, JobFailed, JobMissed, Unavailable, currentTurn } from "../leasehold-client.mjs";
 import { addresses, first, isNative, second } from "./site.mjs";
@@ -65,4 +66,16 @@ test("a paused retry throws the failure", async () => {
   await assert.rejects(first.withJob("halted", work, { ...options, onSkip: () => assert.fail("skipped") }), RangeError);
   assert.equal(await first.withJob("halted", work, options), false);
   await assert.rejects(second.pauseJob("halted", { reason: "both", for: "1h", until: new Date() }), /`for` or `until`/);
+});
+
+test("a retry that finds its key held throws the failure", async () => {
+  let begin;
+  const waiting = new Promise((resolve) => { begin = resolve; }).then(() => second.acquire("taken"));
+  await assert.rejects(first.withJob("taken", async () => {
+    begin();
+    while ((await first.inspect("taken")).waiters.length === 0) await sleep(20);
+    throw new RangeError("broken");
+  }, { version: "1", retries: 2 }), RangeError);
+  await (await waiting).release();
+  assert.equal((await first.jobs("taken"))[0].failures, 1);
 });

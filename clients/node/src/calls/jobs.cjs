@@ -47,7 +47,7 @@ async function runJob(context, key, work, options) {
       if (left === 0 || closeCount !== context.closeCount) throw failed.error;
       const { error } = failed;
       // A retry may only skip work that is done.
-      request = { ...options, retryOf: turn.scheduledAt?.toISOString(), onSkip(skip) {
+      request = { ...options, retry_of: turn.scheduledAt?.toISOString(), onSkip(skip) {
         if (skip.reason !== "done") throw error;
         options.onSkip?.(skip);
       } };
