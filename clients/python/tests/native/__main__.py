@@ -11,7 +11,17 @@ from test_leasehold_client import FILES, HERE, run
 
 from tests.site import kept_port
 
-ABOUT_HTTP = ("answers.py", "fail_open.py", "garbage.py", "gateways.py", "limits.py", "versions.py")
+ABOUT_HTTP = (
+    "addresses.py",
+    "answers.py",
+    "certificates.py",
+    "fail_open.py",
+    "garbage.py",
+    "gateways.py",
+    "limits.py",
+    "resends.py",
+    "versions.py",
+)
 
 
 def main():

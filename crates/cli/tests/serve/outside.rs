@@ -89,7 +89,8 @@ fn node_passes_its_own_suite_over_redis() {
 
 /// The files about the gateway protocol and lost locks. Each client's `check.sh` runs the others
 /// with the native engine.
-const HTTP_FILES: &str = "addresses|answers|garbage|gateways|limits|locks|losses|resends|versions";
+const HTTP_FILES: &str =
+    "addresses|answers|certificates|garbage|gateways|limits|locks|losses|resends|versions";
 
 #[test]
 fn python_passes_its_own_suite_of_http_tests() {
