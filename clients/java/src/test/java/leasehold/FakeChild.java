@@ -97,8 +97,9 @@ final class FakeChild {
 
     /** Grants a hold for an hour. Its number is also its fencing token. */
     void grant(Map<String, Object> request, long number, Duration waited) throws IOException {
+        String run = "begin".equals(request.get("op")) ? ",\"attempt\":1" : "";
         answer(request, "{\"waited_ms\":" + waited.toMillis() + ",\"holds\":[{\"hold\":" + number + ",\"fence\":"
-                + number + ",\"left_ms\":" + HOUR_MS + "}]}");
+                + number + ",\"left_ms\":" + HOUR_MS + run + "}]}");
     }
 
     Hold hold(long number) throws Exception {
