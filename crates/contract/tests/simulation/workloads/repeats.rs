@@ -52,6 +52,12 @@ pub(super) async fn claim(
             if it.claim_id() == first.claim_id());
         task.judge.check(Rule::RepeatGetsTheSameClaim, is_same, format_args!("{repeated:?}"));
     }
+    // The first gateway only now notices that its caller has disconnected.
+    if let Claimed::Held(grant, _) | Claimed::Waiting(grant, ..) = lost
+        && allows_strays(plan)
+    {
+        abandon(&task.client, &grant).await;
+    }
     match repeated {
         Claimed::Held(grant, until) => Ok(Some((grant, until))),
         Claimed::Waiting(place, ..) => gateway::wait(task, &lock, Some(place)).await,
@@ -65,8 +71,12 @@ async fn stray(client: Client, lock: Lock, [delay, patience, noticed]: [Duration
     let claimed = tokio::time::timeout(noticed, client.claim(&lock, None, pass(patience))).await;
     if let Ok(Ok(Claimed::Held(grant, _) | Claimed::Waiting(grant, ..))) = claimed {
         pass(noticed).await;
-        if client.may_abandon(&grant).await {
-            let _ = client.end(&grant).await;
-        }
+        abandon(&client, &grant).await;
+    }
+}
+
+async fn abandon(client: &Client, grant: &Grant) {
+    if client.may_abandon(grant).await {
+        let _ = client.end(grant).await;
     }
 }
