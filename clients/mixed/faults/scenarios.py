@@ -11,8 +11,9 @@ import subprocess
 import threading
 import time
 from functools import partial
+from urllib.parse import quote
 
-from proxy import CLAIMS, grant_in
+from proxy import CLAIMS, Request, grant_in
 from scene import PATIENCE, TWIN, eventually
 
 #: The TTL in seconds where a scenario waits for a lease to expire.
@@ -98,6 +99,30 @@ def expired_place(scene, newer=None):
     eventually(lambda: older.has_ended() or (other.has_ended() and newer != "has run"), "a loser")
     holder.finish()
     assert other.outcome() == "ran", f"the newer caller was {other.outcome()}"
+    return older.outcome()
+
+
+def newer_after_an_expired_place(scene):
+    """A newer caller arrives after the gateway has reported that the older one's place expired."""
+    is_told, has_arrived = threading.Event(), threading.Event()
+
+    def rule(request):
+        response = request.forward()
+        if response and response[0] == 410:
+            is_told.set()
+            has_arrived.wait(PATIENCE)
+        return response
+
+    holder, older = scene.rival(), scene.client(ttl=TTL, wait=80)
+    scene.until_waiting()
+    scene.proxy.cut()
+    eventually(lambda: not scene.line()["waiters"], "the end of the place")
+    scene.proxy.rule = rule
+    eventually(is_told.is_set, "the response about the place")
+    claim = json.dumps({"newest": True, "wait_ms": 1, "keep_place": True})
+    Request(scene.proxy, f"/v1/locks/{quote(scene.key, safe='')}/acquire", claim).forward()
+    has_arrived.set()
+    holder.finish()
     return older.outcome()
 
 
@@ -400,6 +425,7 @@ SCENARIOS = {
     "expired place, newer waiter": partial(expired_place, newer="waiter"),
     "expired place, newer has run": partial(expired_place, newer="has run"),
     "expired place, newer twin": partial(expired_place, newer="twin"),
+    "expired place, then newer": newer_after_an_expired_place,
     "late grant, newer has run": late_grant,
     "long wait, cut, newer has run": cut_after_a_long_wait,
     "delayed first request": delayed_first_request,

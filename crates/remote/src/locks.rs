@@ -218,6 +218,9 @@ impl Remote {
     ) -> Result<Waited<Lease>> {
         let poll = (self.timing.ttl() / 3).clamp(LONG_POLL_RANGE.0, LONG_POLL_RANGE.1);
         let mut attempts = Attempts::new(self, &keys[0], *waiter);
+        // With `newest`, a new request id would supersede the callers that have arrived since.
+        let is_newest = request.newest == Some(true);
+        attempts.keeps_id = is_newest;
         let mut places: Vec<Ticket> = Vec::new();
         let mut should_warn = request.on_deadlock == Some(OnDeadlock::Wait);
         loop {
@@ -240,19 +243,19 @@ impl Remote {
                 );
             }
             let step = match progress.step {
-                // With `newest`, this grant arrived too late to use, but a new claim would
-                // supersede the callers that have arrived since. Repeating the request lets the
-                // gateway decide, so the late grant must not be released.
+                // This grant arrived too late to use. The repeated request may get it again, so it
+                // must not be released.
                 Ok(Step::Done(late))
-                    if request.newest == Some(true)
-                        && late.remaining().is_zero()
-                        && !waiter.left().is_zero() =>
+                    if is_newest && late.remaining().is_zero() && !waiter.left().is_zero() =>
                 {
                     let error = self.too_late(late.key());
                     late.detach();
                     Err(error)
                 }
                 step => {
+                    if is_newest && has_ended(&step) {
+                        places.iter_mut().for_each(Ticket::keep);
+                    }
                     replace_places(&mut places, progress.places, &step);
                     match step {
                         Ok(Step::Done(lease)) => attempts.accept(lease).map(Step::Done),
@@ -321,6 +324,11 @@ fn first_missing<'a>(
     held: &BTreeMap<Key, Lease>,
 ) -> Option<&'a (Key, LockRequest)> {
     wanted.iter().filter(|(key, _)| !held.contains_key(key)).min_by_key(|(key, _)| key)
+}
+
+/// Whether the gateway reported that the claim has ended, and the caller will make another.
+fn has_ended(step: &Result<Step<Lease>>) -> bool {
+    matches!(step, Ok(Step::Busy(_))) || step.as_ref().is_err_and(|it| it.kind() == ErrorKind::Lost)
 }
 
 /// Updates the caller's places after a request. Dropping an old place releases it, which must not

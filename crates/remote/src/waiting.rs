@@ -81,6 +81,9 @@ pub(crate) struct Attempts<'a> {
     key: &'a Key,
     waiter: Waiter<'a>,
     request_id: Option<String>,
+    /// Whether the id outlives a claim that was rejected or has expired. The caller must then not
+    /// release that claim.
+    pub(crate) keeps_id: bool,
     backoff: Backoff,
     /// When the current request started.
     started: Moment,
@@ -94,7 +97,18 @@ impl<'a> Attempts<'a> {
         let max_delay = Duration::from_secs(1).min(remote.timing.ttl() / 10);
         let (backoff, started) = (random::backoff((max_delay / 16, max_delay)), clock::now());
         let (request_id, is_queued, late_restarts) = (None, false, 0);
-        Self { remote, key, waiter, request_id, backoff, started, is_queued, late_restarts }
+        let keeps_id = false;
+        Self {
+            remote,
+            key,
+            waiter,
+            request_id,
+            keeps_id,
+            backoff,
+            started,
+            is_queued,
+            late_restarts,
+        }
     }
 
     pub(crate) fn request_id(&mut self) -> Result<&str> {
@@ -104,7 +118,7 @@ impl<'a> Attempts<'a> {
 
     /// Returns the lease, or releases it and fails if it arrived too late to be used.
     pub(crate) fn accept(&mut self, lease: Lease) -> Result<Lease> {
-        self.restart();
+        (self.request_id, self.is_queued) = (None, false);
         if lease.remaining().is_zero() {
             return Err(self.remote.too_late(lease.key()));
         }
@@ -112,7 +126,8 @@ impl<'a> Attempts<'a> {
     }
 
     fn restart(&mut self) {
-        (self.request_id, self.is_queued) = (None, false);
+        self.request_id.take_if(|_| !self.keeps_id);
+        self.is_queued = false;
     }
 
     /// Handles a request's outcome. Returns `None` when it is time for the next request.
@@ -149,8 +164,6 @@ impl<'a> Attempts<'a> {
                 backoff.min(left)
             }
             // The place in the queue expired, or the hold was lost before its response arrived.
-            // Retry quickly, because with `--newest` our new claim would supersede a newer caller
-            // that arrived during the pause.
             Err(error) if error.kind() == ErrorKind::Lost => {
                 self.late_restarts += u32::from(left.is_zero());
                 if self.late_restarts > MAX_LATE_RESTARTS {

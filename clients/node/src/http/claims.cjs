@@ -164,7 +164,7 @@ class Claims {
           const { status } = reply;
           if (!isRetryable(reply)) throw reply;
           if (body.place && (status === 409 || status === 410)) {
-            void release();
+            if (!fields.newest) void release(); // The same id may get that claim again.
             [body.place, backoff] = [null, new Backoff(2_000)];
           } else if (status === 409 && body.wait_ms) longest = poll;
           if (now() >= until) throw hasQueue && status === 409 ? notAcquired(key, wait, answer) : reply;
@@ -181,8 +181,8 @@ class Claims {
           const others = route === "pools" ? answer.places : [];
           body.place = [...others, grant]; // released if the fencing token is too large
           const lease = new GatewayLease(this.#context, kind, grant, reply.sent, ttl);
-          // After a late grant, a new claim would supersede the callers that have arrived since.
-          if (fields.newest && place && now() < until && (grant.waited_ms > ttl || lease.remaining() <= 0)) {
+          // After a late grant, a new id would supersede the callers that have arrived since.
+          if (fields.newest && now() < until && (grant.waited_ms > ttl || lease.remaining() <= 0)) {
             body.place = place;
             lease.detach();
             continue;

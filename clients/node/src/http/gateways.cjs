@@ -165,11 +165,12 @@ class Gateways {
       // The caller never held a claim that has ended, so that is not `Lost`.
       lastError = id && status === 410 ? new Unavailable("the lock or its queue position expired before the grant", 410, answer)
         : errorOf(status, answer);
-      if (body && id && [409, 410].includes(status)) {
+      // With `newest`, a new id would supersede the callers that have arrived since.
+      if (body && id && [409, 410].includes(status) && !body.newest) {
         id.retire();
         body.request_id = newRequestId();
       }
-      const hasEnded = id && status === 410 && !body?.place; // a new id may get the lock at once
+      const hasEnded = id && status === 410 && !body?.place; // a new claim may get the lock at once
       if (FINAL_STATUSES.includes(status) && !hasEnded) throw lastError;
       if (hasEnded || (isDoubtful && OUTAGE_STATUSES.includes(status))) resend(gateway);
       // This gateway may lack a token, path or store login that the others have.

@@ -389,10 +389,11 @@ class Gateways:
             if status in (200, 202):
                 return sent, response
             failure = error_of(response, status or 500)
-            if claim and status in (409, 410):
+            # With `newest`, a new id would supersede the callers that have arrived since.
+            if claim and status in (409, 410) and not claim.get("newest"):
                 claim["request_id"].retire()
                 claim["request_id"] = RequestId()
-            if claim and status == 410 and not claim["place"]:  # the old id's claim has ended
+            if claim and status == 410 and not claim["place"]:  # the claim has ended
                 failure = Unavailable("the lock expired before its grant arrived", 410, response)
                 resend(index)
                 continue

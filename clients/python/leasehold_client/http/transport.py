@@ -270,7 +270,8 @@ class GatewayTransport:
                     if not is_retryable(error):
                         raise
                     if error.status in (409, 410) and body["place"]:
-                        self._leave_later(key, body["place"])
+                        if not body.get("newest"):  # the same id may get that claim again
+                            self._leave_later(key, body["place"])
                         body["place"], backoff = None, Backoff(2.0)
                     elif error.status == 409 and body.get("wait_ms"):
                         longest = poll
@@ -291,8 +292,8 @@ class GatewayTransport:
                     continue
                 grant = response if has_queue else response["turn"]
                 lease = Lease(self._renewals, grant, sent, terms, paths[1])
-                if body.get("newest") and body["place"] and now() < until and not lease.is_usable():
-                    continue  # a new claim would supersede the callers that have arrived since
+                if body.get("newest") and now() < until and not lease.is_usable():
+                    continue  # a new id would supersede the callers that have arrived since
                 lease.on_end, lease.repeated = body["request_id"].retire, fields
                 body.update(request_id=RequestId(), place=None)
                 self._leave_later(key, response["places"] if paths is POOL_PATHS else [])
