@@ -1,7 +1,10 @@
 //! Authentication and scopes.
 
 use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpStream;
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
@@ -123,18 +126,56 @@ fn a_changed_file_counts_and_a_broken_one_does_not() {
     eventually("the new token", || (status("new") == 200).then_some(()));
     assert_eq!(status("old"), 401);
     gateway.token = Some("new".to_owned());
-    // An editor empties the file first, and each renewal got a 401 then.
-    for (text, says) in [("", "no [[token]]"), ("[[token]]\nsha256 = \"s3cret\"", "SHA-256")] {
-        fs::write(&file, text).unwrap();
-        gateway.logged(says);
-        assert_eq!(gateway.get("/v1/locks").status, 200);
-    }
+    fs::write(&file, "[[token]]\nsha256 = \"s3cret\"").unwrap();
+    gateway.logged("SHA-256");
+    assert_eq!(gateway.get("/v1/locks").status, 200);
     let log = gateway.process.log();
     assert!(log.contains("reloaded the tokens") && !log.contains("s3cret"), "{log}");
     // Many programs are asked by HUP to read their files again.
     let pid = gateway.process.pid().to_string();
     assert!(Command::new("kill").args(["-s", "HUP", &pid]).status().unwrap().success());
     assert_eq!(gateway.get("/v1/locks").status, 200);
+}
+
+#[test]
+fn deleting_the_last_token_revokes_it_after_a_delay() {
+    let lab = Lab::new();
+    let tokens = entry("a", "last", r#"{ verbs = ["read"] }"#);
+    let mut gateway = guarded(&lab, &tokens);
+    gateway.token = Some("last".to_owned());
+    let becomes = |status| {
+        eventually("the reload", || (gateway.get("/v1/locks").status == status).then_some(()));
+    };
+    let emptied = Instant::now();
+    fs::write(lab.path("tokens.toml"), "# no tokens\n").unwrap();
+    becomes(401);
+    assert!(emptied.elapsed() > Duration::from_secs(3), "an editor needs time to write the file");
+    fs::write(lab.path("tokens.toml"), tokens).unwrap();
+    becomes(200);
+}
+
+#[test]
+fn a_stream_closes_when_its_permission_is_revoked() {
+    let lab = Lab::new();
+    let reader = |name| entry(name, name, r#"{ verbs = ["read"] }"#);
+    let gateway = guarded(&lab, &["kept", "deleted", "narrowed"].map(reader).concat());
+    let [mut kept, deleted, narrowed] = ["kept", "deleted", "narrowed"].map(|token| {
+        let mut stream = TcpStream::connect(&gateway.address).unwrap();
+        stream.set_read_timeout(Some(Duration::from_mins(1))).unwrap();
+        let headers = format!("Host: localhost\r\nAuthorization: Bearer {token}");
+        write!(stream, "GET /v1/locks/k/events HTTP/1.1\r\n{headers}\r\n\r\n").unwrap();
+        let mut lines = BufReader::new(stream).lines().map(Result::unwrap);
+        assert!(lines.any(|line| line.contains("free")));
+        lines
+    });
+    let other_keys = entry("narrowed", "narrowed", r#"{ prefix = "x", verbs = ["read"] }"#);
+    fs::write(lab.path("tokens.toml"), reader("kept") + &other_keys).unwrap();
+    for lines in [deleted, narrowed] {
+        // A chunk of length 0 ends the response. An open stream sends keep-alive comments.
+        assert!(lines.take(12).any(|line| line == "0"));
+    }
+    assert_eq!(lab.run(&["acquire", "k", "--ttl=1m", "--note=later"]).code, Some(0));
+    assert!(kept.any(|line| line.contains("later")));
 }
 
 #[test]

@@ -17,12 +17,17 @@ use parking_lot::RwLock;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
+use tokio::sync::watch;
 use toml::Spanned;
 
 use super::generated_token::GeneratedToken;
 use crate::problem::{Kind, Problem};
 
 const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
+
+/// How many consecutive reloads must find no token before all tokens are revoked. Editors and shell
+/// redirections empty a file before they write it.
+const EMPTY_RELOADS: u32 = 5;
 
 const MAX_GAPS: usize = 5;
 
@@ -32,6 +37,7 @@ const MAX_GAPS: usize = 5;
 pub struct Access {
     source: Source,
     file: RwLock<TokenFile>,
+    reloaded: watch::Sender<()>,
 }
 
 #[derive(Debug)]
@@ -164,7 +170,11 @@ impl Access {
     ///
     /// Returns a message that locates the problem if the file is unreadable or invalid.
     pub fn open(path: &Path) -> Result<Self, String> {
-        Self::load(Source::Configured(path.to_owned()))
+        let access = Self::load(Source::Configured(path.to_owned()))?;
+        if access.file.read().tokens.is_empty() {
+            return Err(format!("{} has no [[token]]", shown(path)));
+        }
+        Ok(access)
     }
 
     /// Accepts only the generated token, which has all permissions.
@@ -177,20 +187,25 @@ impl Access {
     }
 
     fn load(source: Source) -> Result<Self, String> {
-        Ok(Self { file: RwLock::new(source.read()?), source })
+        Ok(Self { file: RwLock::new(source.read()?), source, reloaded: watch::Sender::new(()) })
     }
 
     /// Keeps the current tokens and logs a warning if the file is unusable. Never returns.
     pub(crate) async fn reload_on_change(&self) {
-        let mut last_failure = None;
+        let (mut last_failure, mut empty_reloads) = (None, 0_u32);
         loop {
             tokio::time::sleep(RELOAD_INTERVAL).await;
-            let failure = match self.source.read() {
+            let read = self.source.read();
+            let is_empty = read.as_ref().is_ok_and(|file| file.tokens.is_empty());
+            empty_reloads = if is_empty { empty_reloads.saturating_add(1) } else { 0 };
+            let failure = match read {
+                Ok(_) if (1..EMPTY_RELOADS).contains(&empty_reloads) => None,
                 Ok(file) => {
                     let mut current = self.file.write();
                     if file.digest != current.digest {
                         tracing::warn!(tokens = file.tokens.len(), "reloaded the tokens");
                         *current = file;
+                        self.reloaded.send_replace(());
                     }
                     None
                 }
@@ -200,6 +215,19 @@ impl Access {
                 tracing::warn!("{error}. The previous tokens remain valid");
             }
             last_failure = failure;
+        }
+    }
+
+    /// Resolves once the caller's token may no longer read `key`.
+    pub(crate) async fn revoked(&self, caller: &Caller, key: &Key) {
+        let mut reloaded = self.reloaded.subscribe();
+        let may_read = |token: &Arc<Token>| {
+            caller.token.as_ref().is_some_and(|own| own.sha256.get_ref() == token.sha256.get_ref())
+                && token.allow.iter().any(|scope| scope.allows(Verb::Read, key.as_str()))
+        };
+        while self.file.read().tokens.iter().any(may_read) {
+            // This cannot fail, because `self` owns the sender.
+            reloaded.changed().await.ok();
         }
     }
 
@@ -241,11 +269,6 @@ impl TokenFile {
             }
             format!("{}:{line}: {said}. See `leasehold serve --help`", shown(path))
         })?;
-        if token.is_empty() {
-            // An editor or a full disk may have emptied the file. Without tokens, all holds would
-            // expire.
-            return Err(format!("{} has no [[token]]", shown(path)));
-        }
         let mut seen = HashMap::new();
         for second in &token {
             if let Some(first) = seen.insert(second.sha256.get_ref().0, second) {
@@ -274,6 +297,7 @@ fn without_values(message: &str) -> String {
     if expected.is_empty() { said.to_owned() } else { format!("{said}, expected {expected}") }
 }
 
+#[derive(Clone)]
 pub(crate) struct Caller {
     /// The token's name or, without a `--tokens` file, the IP address.
     pub(crate) name: String,

@@ -17,22 +17,29 @@ use crate::request::input::Name;
 
 /// Stops nginx from buffering events until the stream closes.
 const UNBUFFERED: (&str, &str) = ("x-accel-buffering", "no");
-/// The access token is only checked when a stream starts, so this limits how long a revoked token
-/// keeps receiving events.
+/// Limits how long an abandoned stream occupies a slot.
 const MAX_STREAM_DURATION: Duration = Duration::from_mins(10);
 
-/// Streams events until the client disconnects, the gateway shuts down or the stream times out. A
-/// stream counts as a waiting request.
+/// Streams events until the client disconnects or loses its permission, the gateway shuts down or
+/// the stream times out. A stream counts as a waiting request.
 pub(crate) fn stream(
-    gateway: &Gateway,
+    gateway: &Arc<Gateway>,
     caller: &Caller,
     watch: Watch,
 ) -> Result<Response, Problem> {
     let slot = gateway.admission.reserve(&caller.name)?;
-    let closing = gateway.closing.clone();
+    let (closing, shared) = (gateway.closing.clone(), Arc::clone(gateway));
+    let (reader, key) = (caller.clone(), watch.key.clone());
+    let revoked = async move {
+        match &shared.settings.access {
+            Some(access) => access.revoked(&reader, &key).await,
+            None => std::future::pending().await,
+        }
+    };
     let over = Box::pin(async move {
         tokio::select! {
             () = closing.cancelled() => {}
+            () = revoked => {}
             () = tokio::time::sleep(MAX_STREAM_DURATION) => {}
         }
     });
