@@ -80,3 +80,17 @@ fn the_unit_names_the_file_of_its_token() {
     let file = after("sudo cat /var/lib/").replace("7600", &port.number().to_string());
     assert_eq!(lab.wait_for(&file).len(), 64);
 }
+
+/// Otherwise each host's gateway would have its own locks.
+#[test]
+fn the_unit_does_not_start_without_a_store() {
+    let unit = include_str!("../../../../tools/package/leasehold.service");
+    let lab = Lab::new();
+    let unit = unit.replace("%S", lab.path("").to_str().unwrap());
+    let variables = unit.lines().filter_map(|it| it.strip_prefix("Environment=")?.split_once('='));
+    // A gateway that accepted these settings would exit because its port is taken.
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let mut serve = lab.leasehold(&["serve", &format!("--listen={}", taken.local_addr().unwrap())]);
+    let done = Process::of(serve.env_remove("LEASEHOLD_STORE").envs(variables)).finish();
+    assert!(done.code == Some(78) && done.stderr.contains("needs a store"), "{done:?}");
+}
