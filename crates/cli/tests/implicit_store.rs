@@ -57,6 +57,25 @@ fn a_lock_needs_a_store_in_ci_kubernetes_and_sudo() {
 }
 
 #[test]
+fn fence_check_needs_a_ledger_in_ci_kubernetes_and_sudo() {
+    const CHECK: &str = "fence check r --fence 1";
+    let lab = Lab::new();
+    for name in ["GITHUB_ACTIONS", "GITLAB_CI", "KUBERNETES_SERVICE_HOST", "SUDO_USER"] {
+        let shared = [(name, "x"), ("LEASEHOLD_STORE", &lab.store())];
+        is_rejected(&without_store(&lab, &shared, CHECK), "--fences");
+        for option in ["--fences shared.db", "--file"] {
+            assert_eq!(without_store(&lab, &shared, &format!("{CHECK} {option}")).code, Some(0));
+        }
+        for own in [("LEASEHOLD_STORE", "sqlite:"), ("LEASEHOLD_ONE_MACHINE", "1")] {
+            for line in [CHECK, &format!("run k -- {LEASEHOLD} {CHECK}")] {
+                let done = without_store(&lab, &[(name, "x"), own], line);
+                assert_eq!(done.code, Some(0), "{line}: {done:?}");
+            }
+        }
+    }
+}
+
+#[test]
 fn a_misspelled_store_variable_is_rejected() {
     let lab = Lab::new();
     for name in [

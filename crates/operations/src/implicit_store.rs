@@ -1,7 +1,12 @@
-//! Decides when the per-user SQLite file may stand in for a store that no setting names.
+//! Decides when a per-user SQLite file may stand in for a store or a fencing token ledger that no
+//! setting names.
 //!
 //! That file only coordinates one user's processes on one machine. Anywhere else, each host would
 //! silently get its own locks.
+
+use std::path::Path;
+
+use leasehold_system::folders;
 
 use crate::exit_code;
 use crate::origin::{Environment, Origin, SettingError, Sourced};
@@ -13,7 +18,7 @@ use crate::typos;
 pub const IMPLICIT_VARIABLE: &str = "LEASEHOLD_STORE_IMPLICIT";
 
 /// If this is `1`, the implicit store is accepted for everything. Unlike `LEASEHOLD_STORE=sqlite:`,
-/// it does not override a configuration file, so a launcher or a systemd unit can set it.
+/// it does not override a configuration file, so a launcher can set it.
 const ONE_MACHINE_VARIABLE: &str = "LEASEHOLD_ONE_MACHINE";
 
 /// Variables that show that other processes probably run on another machine or as another user.
@@ -65,11 +70,10 @@ pub(crate) fn check(
                  or set {STORE_VARIABLE}=sqlite: to use the per-user file"
             ));
         }
-        _ if environment(ONE_MACHINE_VARIABLE).is_some_and(|value| value == "1") => return Ok(()),
+        _ if is_one_machine(environment) => return Ok(()),
         (StoreUse::Hosts(what), None) => what.to_owned(),
         (StoreUse::Lock, None) => {
-            let found = SHARED_ENVIRONMENTS.iter().find(|(name, _)| environment(name).is_some());
-            let Some((_, place)) = found else { return Ok(()) };
+            let Some(place) = shared_environment(environment) else { return Ok(()) };
             format!("a lock {place}")
         }
     };
@@ -79,4 +83,28 @@ pub(crate) fn check(
          the configuration file to a URL that all hosts share, such as redis://HOST, or to sqlite: \
          for a file that only coordinates this user on this machine"
     ))
+}
+
+/// Rejects the per-user fencing token ledger where the key's other holders probably have a
+/// different one, unless the locks are in the per-user file too.
+pub fn check_implicit_ledger(environment: Environment<'_>) -> Result<(), SettingError> {
+    let store = environment(STORE_VARIABLE).and_then(|url| url.into_string().ok());
+    let file = store.as_deref().and_then(|url| url.strip_prefix("sqlite:")?.split('?').next());
+    let own = folders::state(environment).map(|state| state.join("leasehold/leasehold.db"));
+    let is_own = file.is_some_and(|it| it.is_empty() || own.as_deref() == Some(Path::new(it)));
+    let place = shared_environment(environment).filter(|_| !is_own && !is_one_machine(environment));
+    let Some(place) = place else { return Ok(()) };
+    let message = format!(
+        "`fence check` {place} needs a ledger, because the default one only has the fencing tokens \
+         of this user on this machine. Pass --fences with a file that all writers share"
+    );
+    Err(SettingError::new(exit_code::CONFIG, message))
+}
+
+fn is_one_machine(environment: Environment<'_>) -> bool {
+    environment(ONE_MACHINE_VARIABLE).is_some_and(|value| value == "1")
+}
+
+fn shared_environment(environment: Environment<'_>) -> Option<&'static str> {
+    SHARED_ENVIRONMENTS.iter().find(|(name, _)| environment(name).is_some()).map(|it| it.1)
 }

@@ -41,7 +41,7 @@ pub use configuration::{Configuration, DefaultStore, default_store};
 pub use credentials::{CREDENTIALS_VARIABLE, OUTER_CREDENTIALS_VARIABLE};
 pub use events::{Event, Watch, event_of};
 pub use fences::fence_sql;
-pub use implicit_store::{IMPLICIT_VARIABLE, StoreUse};
+pub use implicit_store::{IMPLICIT_VARIABLE, StoreUse, check_implicit_ledger};
 pub use job_controls::{PauseChange, PauseRequest, Retry, RetryRequest, resume};
 pub use jobs::{JobAnswer, JobRequest, RunInfo};
 pub use locks::{Ended, Granted, LockRequest, OnDeadlock, Within, objects, release};

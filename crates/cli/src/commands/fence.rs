@@ -10,7 +10,9 @@ use leasehold::Fence;
 use leasehold::fence::{file, redis};
 use leasehold::internal::input::shown;
 use leasehold::transaction::Dialect;
-use leasehold_operations::{check_state_file, fence_sql, process_environment};
+use leasehold_operations::{
+    check_implicit_ledger, check_state_file, fence_sql, process_environment,
+};
 use leasehold_system::{BACKEND, Backend, stdio};
 use serde::Serialize;
 
@@ -72,6 +74,7 @@ fn check(args: FenceCheck, output: Output) -> exit::Result {
         file::guarded(Path::new(&args.resource), fence, |_| Ok(()))
     } else {
         if args.fences.is_none() {
+            check_implicit_ledger(&process_environment)?;
             check_state_file("fences.db", "--fences", &process_environment)?;
         }
         advance(args.fences, &args.resource, fence)
