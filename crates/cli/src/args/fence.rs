@@ -63,7 +63,7 @@ pub(crate) struct FenceCheck {
     #[command(flatten)]
     pub(crate) fence: FenceArgs,
     /// The SQLite file that stores the highest tokens [default: leasehold/fences.db in the user's
-    /// state directory]
+    /// state directory, except in CI or Kubernetes, or under sudo]
     #[arg(long, value_name = "FILE")]
     pub(crate) fences: Option<PathBuf>,
 }
@@ -100,8 +100,8 @@ pub(crate) struct FenceWrite {
 /// same way. In SQLite, run INSERT INTO leasehold_fence (resource, token) VALUES ('jobs/42', 34),
 /// and use `sqlite3 -bail` so that it stops at the first error.
 ///
-/// With --table, a trigger checks every write to that table. With --column, an UPDATE that leaves
-/// the column unchanged is accepted from any client.
+/// With --table, a trigger checks every write to that table. In MySQL and SQLite, it accepts any
+/// DELETE, and any UPDATE that leaves the --column unchanged.
 #[derive(Debug, Group)]
 pub(crate) struct FenceSql {
     /// The SQL dialect

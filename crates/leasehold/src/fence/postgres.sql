@@ -42,6 +42,8 @@ BEGIN
             DETAIL = format('fence %s, greatest %s', token, seen),
             HINT = 'The hold was lost and another holder has written since: do not try again.';
     END IF;
+    -- A trigger made with --column lets this transaction update rows that already have this token.
+    PERFORM set_config('leasehold.last_fence', token::text, true);
 END
 $$;
 

@@ -44,11 +44,8 @@
 //!
 //! Alternatively, a [trigger](postgres_table) checks every write to a table except `TRUNCATE`. It
 //! takes the token from `SET LOCAL leasehold.fence = 34`, or else from a column of the written row.
-//! A `DELETE` needs `SET LOCAL`.
-//!
-//! An `UPDATE` that leaves that column unchanged uses the row's existing token, so it is accepted
-//! even from a stale writer. To prevent this, configure no column. Writers without a token are then
-//! rejected with SQLSTATE LHF02.
+//! A write without a token, such as a `DELETE` without `SET LOCAL` or an `UPDATE` that does not
+//! assign the column, is rejected with SQLSTATE LHF02.
 //!
 //! # MySQL and MariaDB
 //!
@@ -78,8 +75,7 @@
 //! A stale token fails with "leasehold: stale fence" and leaves the transaction open. Roll it back,
 //! and never commit it. The `sqlite3` shell continues after an error unless you pass `-bail`.
 //! [`sqlite_table`] checks inserts and updates using a token column, even if your application
-//! ignores the error. As on PostgreSQL, a stale `UPDATE` that leaves the column unchanged is
-//! accepted.
+//! ignores the error. As on MySQL, a stale `UPDATE` that leaves the column unchanged is accepted.
 //!
 //! # Token range
 //!
@@ -145,7 +141,11 @@ pub fn postgres_table(schema: &str, table: &Table<'_>) -> Result<String> {
         ("key", literal(checked(table.key.unwrap_or_default())?)),
         ("column", literal(checked(table.column.unwrap_or_default())?)),
     ];
-    Ok(fill(include_str!("postgres_table.sql"), &values))
+    let trigger = fill(include_str!("postgres_table.sql"), &values);
+    let Some(column) = table.column.filter(|it| !it.is_empty()) else { return Ok(trigger) };
+    let [schema, table, ..] = values;
+    let values = [schema, table, ("column", identifier(column)?), ("name", literal(column))];
+    Ok(trigger + &fill(include_str!("postgres_column.sql"), &values))
 }
 
 /// Setup SQL for MySQL 8.0.29 or later and MariaDB, which creates a table and the `leasehold_fence`

@@ -114,8 +114,6 @@ async fn a_trigger_refuses_whoever_writes() {
     }
     for stale in [
         "UPDATE jobs SET state = 'stale', fence = 5 WHERE id = 42",
-        // The column of the row still has 5, but the row was written with a greater fence since.
-        "UPDATE jobs SET state = 'stale' WHERE id = 42",
         "INSERT INTO jobs VALUES (42, 'stale', 4) ON CONFLICT (id) DO UPDATE SET state = 'stale'",
         "BEGIN; SET LOCAL leasehold.fence = '5'; DELETE FROM jobs WHERE id = 42; COMMIT",
         "BEGIN; SET LOCAL leasehold.fence = '5'; UPDATE jobs SET fence = 9 WHERE id = 42; COMMIT",
@@ -137,6 +135,28 @@ async fn a_trigger_refuses_whoever_writes() {
     assert_eq!(state(&db, deleted).await, "");
     // The fence of a deleted row is not forgotten.
     assert_eq!(state(&db, "INSERT INTO jobs VALUES (42, 'stale', 5)").await, sql::STALE);
+}
+
+#[tokio::test]
+async fn an_update_cannot_borrow_the_token_in_the_row() {
+    const UPDATE: &str = "UPDATE jobs SET state = 'changed' WHERE id = 42";
+    let server = Postgres::start();
+    let db = with_trigger(&server.url(), Some("id"), Some("fence")).await;
+    db.batch_execute("INSERT INTO jobs VALUES (42, 'new', 5), (7, 'other', 1)").await.unwrap();
+    for (first, expected) in [
+        ("SELECT 1", sql::MISSING),
+        ("UPDATE jobs SET fence = 5 WHERE id = 42", ""),
+        ("SELECT 'the previous transaction does not count'", sql::MISSING),
+        ("UPDATE jobs SET fence = 1 WHERE id = 7", sql::MISSING),
+        ("SELECT public.leasehold_fence('jobs/42', 5)", ""),
+        ("SET LOCAL leasehold.fence = '5'", ""),
+        ("SET LOCAL leasehold.fence = '4'", sql::STALE),
+        ("INSERT INTO jobs VALUES (42, '', 5) ON CONFLICT (id) DO UPDATE SET state = ''", ""),
+        ("UPDATE jobs SET fence = 6", ""),
+    ] {
+        let transaction = format!("BEGIN; {first}; {UPDATE}; COMMIT");
+        assert_eq!(state(&db, &transaction).await, expected, "{first}");
+    }
 }
 
 #[tokio::test]
