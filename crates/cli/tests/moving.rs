@@ -218,6 +218,30 @@ fn a_whole_etcd_moves_with_the_offset_of_a_prefix() {
 }
 
 #[test]
+fn an_etcd_user_who_only_takes_locks_follows_a_move() {
+    let etcd = Etcd::options().password("open-sesame-4711").start();
+    etcd.ctl(&["role", "add", "locks"]);
+    for prefix in ["app/", "leasehold:session:"] {
+        etcd.ctl(&["role", "grant-permission", "--prefix", "locks", "readwrite", prefix]);
+    }
+    etcd.ctl(&["user", "add", "app:pass"]);
+    etcd.ctl(&["user", "grant-role", "app", "locks"]);
+    let [operator, user] = [etcd.url(), etcd.url_as("app:pass@", etcd.ports())]
+        .map(|url| Lab::patient(format!("{url}?prefix=app/")));
+    let first = used(Lab::new());
+    let last = fence(&first);
+    assert_eq!(move_to(&first, &operator, &[]).code, Some(0));
+    assert!(fence(&user) > last);
+    let moved = move_to(&operator, &Lab::new(), &["--final"]);
+    assert_eq!(moved.code, Some(0), "{moved:?}");
+    for done in [user.run(&["run", "k", "--", "true"]), move_to(&operator, &first, &[])] {
+        assert!(done.code == Some(64) && done.stderr.contains("moved to"), "{done:?}");
+    }
+    assert_eq!(operator.run(&["move", "--reopen"]).code, Some(0));
+    assert!(fence(&user) > last);
+}
+
+#[test]
 fn the_backup_on_the_page_of_postgres_keeps_the_records() {
     let page =
         include_str!("../../stores/postgres/README.md").split_once("\n## Backups\n").unwrap().1;

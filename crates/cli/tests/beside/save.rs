@@ -73,7 +73,9 @@ fn keys_of_etcd(server: &Etcd) -> String {
             "create_revision": entry["create_revision"],
             "mod_revision": entry["mod_revision"],
         });
-        if let Some(lease) = key.strip_prefix("leasehold:session:") {
+        if let Some(lease) =
+            key.strip_prefix("leasehold:session:").filter(|it| !it.starts_with('%'))
+        {
             let said = server.ctl_says(&["lease", "timetolive", lease, "--write-out", "json"]);
             line["ttl"] = serde_json::from_str::<Value>(&said).unwrap()["granted-ttl"].take();
         }

@@ -84,7 +84,8 @@ fn load_etcd(server: &Etcd, file: &Path) {
     };
     let mut leases = Vec::new();
     for entry in lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()) {
-        if let Some(lease) = entry["key"].as_str().unwrap().strip_prefix("leasehold:session:") {
+        let lease = entry["key"].as_str().unwrap().strip_prefix("leasehold:session:");
+        if let Some(lease) = lease.filter(|it| !it.starts_with('%')) {
             let id = u64::from_str_radix(lease, 16).unwrap().to_string();
             post("lease/grant", json!({ "TTL": entry["ttl"].as_u64().unwrap_or(50), "ID": id }));
             leases.push(lease.to_owned());

@@ -109,8 +109,11 @@ impl EtcdCluster {
 
     pub(super) async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
         let without_value = |kv| KeyValue { value: Vec::new(), ..kv };
-        let name = layout::record_name(prefix);
-        let found = self.all_with_prefix("list the records", &name, without_value).await?;
+        let mut found = Vec::new();
+        for area in [layout::RECORD_PREFIX, layout::CLOSING_PREFIX] {
+            let name = layout::record_name(area, prefix);
+            found.extend(self.all_with_prefix("list the records", &name, without_value).await?);
+        }
         let left = self.times_left(found.iter().map(|kv| kv.lease).collect()).await?;
         // The server rounds down to seconds.
         let left =

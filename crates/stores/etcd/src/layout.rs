@@ -6,6 +6,7 @@
 //! | `K/<anything without a slash>` | any | a contender that uses etcd's standard lock recipes |
 //! | `leasehold:session:<lease>` | JSON | a leasehold session |
 //! | `leasehold:record:<K>` | the record's bytes | the record for `K` |
+//! | `leasehold:session:%…` | | what a move leaves for users who may not read records |
 //!
 //! A *contender* is any holder or waiter. Its key is the lock's key, a slash and a segment without
 //! slashes, so no two leasehold locks share a contender. Other recipes consider *everything* under
@@ -59,24 +60,33 @@ impl LeaseId {
 
 /// The etcd key of the record for `key`. It has no slash, so it is never a contender.
 pub(super) fn record_key(key: &Key) -> Vec<u8> {
-    record_name(key.as_str()).into_bytes()
+    let area = if key.as_str().ends_with(CLOSING_RECORD) { CLOSING_PREFIX } else { RECORD_PREFIX };
+    record_name(area, key.as_str()).into_bytes()
 }
 
 /// Like [`record_key`], but also works for a key prefix.
-pub(super) fn record_name(key: &str) -> String {
-    format!("{RECORD_PREFIX}{}", key.replace('%', "%25").replace('/', "%2F"))
+pub(super) fn record_name(area: &str, key: &str) -> String {
+    format!("{area}{}", key.replace('%', "%25").replace('/', "%2F"))
 }
 
 pub(super) fn key_of_record(name: &[u8]) -> Option<Key> {
     let own = str::from_utf8(name).ok().filter(|name| !name.starts_with(OFFSET_PREFIX))?;
-    Key::new(&own.strip_prefix(RECORD_PREFIX)?.replace("%2F", "/").replace("%25", "%")).ok()
+    let own = own.strip_prefix(RECORD_PREFIX).or_else(|| own.strip_prefix(CLOSING_PREFIX))?;
+    Key::new(&own.replace("%2F", "/").replace("%25", "%")).ok()
 }
 
-const RECORD_PREFIX: &str = "leasehold:record:";
+pub(super) const RECORD_PREFIX: &str = "leasehold:record:";
+
+/// The record with which a move closes the store, after the clients' key prefix.
+const CLOSING_RECORD: &str = "leasehold:closed";
+/// Closing records are next to the sessions, because a user who only takes locks must see them too.
+pub(super) const CLOSING_PREFIX: &str = "leasehold:session:%closed:";
 
 /// The prefix for fencing token offsets (see `offsets.rs`). No record's key can start with it, but
 /// a user with permission for records can access it.
 pub(super) const OFFSET_PREFIX: &str = "leasehold:record:%fences:";
+/// The prefix for copies of the offsets, for users without that permission.
+pub(super) const OFFSET_COPY_PREFIX: &str = "leasehold:session:%fences:";
 
 /// The range of all keys under `K/`.
 pub(super) fn child_range(key: &Key) -> (Vec<u8>, Vec<u8>) {

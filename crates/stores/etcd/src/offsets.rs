@@ -11,7 +11,7 @@ use leasehold_store::error::{ErrorKind, Result};
 use parking_lot::Mutex;
 
 use super::cluster::EtcdCluster;
-use super::layout::OFFSET_PREFIX;
+use super::layout::{OFFSET_COPY_PREFIX, OFFSET_PREFIX};
 use super::procedure::TXN;
 use super::txn;
 
@@ -34,7 +34,7 @@ impl Offsets {
 
     pub(super) async fn load(&self, cluster: &EtcdCluster) -> Result<()> {
         if self.0.lock().is_none() {
-            let table = read(cluster).await?;
+            let table = read(cluster, OFFSET_PREFIX).await?;
             self.0.lock().get_or_insert(table);
         }
         Ok(())
@@ -52,7 +52,8 @@ impl Offsets {
         match self.load(cluster).await {
             // The login just worked, so this user has no permission for records.
             Err(error) if error.kind() == ErrorKind::Denied => {
-                self.0.lock().get_or_insert_default();
+                let table = read(cluster, OFFSET_COPY_PREFIX).await?;
+                self.0.lock().get_or_insert(table);
             }
             loaded => loaded?,
         }
@@ -67,8 +68,8 @@ impl Offsets {
     /// with the records. A migration of `outer` has no other way to learn that these keys have
     /// higher tokens.
     pub(super) async fn as_keys(cluster: &EtcdCluster, outer: &str) -> Result<Vec<Key>> {
-        let table = match read(cluster).await {
-            // A user who cannot read the offsets gets tokens without them.
+        let table = match read(cluster, OFFSET_PREFIX).await {
+            // This user may only list some records, and cannot move the store.
             Err(error) if error.kind() == ErrorKind::Denied => Table::default(),
             table => table?,
         };
@@ -84,11 +85,12 @@ impl Offsets {
         prefix: &str,
         above: Fence,
     ) -> Result<()> {
-        let known = read(cluster).await?;
+        let known = read(cluster, OFFSET_PREFIX).await?;
         if !known.iter().any(|(own, offset)| own == prefix && *offset >= above.get()) {
-            let (name, offset) = (format!("{OFFSET_PREFIX}{prefix}"), above.to_string());
-            let put = txn::put(name.as_bytes(), offset.into_bytes(), 0);
-            let request = txn::txn(Vec::new(), vec![put], Vec::new());
+            let puts = [OFFSET_PREFIX, OFFSET_COPY_PREFIX].map(|area| {
+                txn::put(format!("{area}{prefix}").as_bytes(), above.to_string().into_bytes(), 0)
+            });
+            let request = txn::txn(Vec::new(), puts.into(), Vec::new());
             cluster.wire.call("raise the fencing tokens", &TXN, request).await?;
         }
         self.0.lock().take();
@@ -96,16 +98,15 @@ impl Offsets {
     }
 }
 
-async fn read(cluster: &EtcdCluster) -> Result<Table> {
-    let found = cluster.all_with_prefix(READ, OFFSET_PREFIX, std::convert::identity).await?;
+async fn read(cluster: &EtcdCluster, area: &str) -> Result<Table> {
+    let found = cluster.all_with_prefix(READ, area, std::convert::identity).await?;
     let row = |name: &[u8], value: &[u8]| {
-        let prefix = str::from_utf8(name).ok()?.strip_prefix(OFFSET_PREFIX)?;
+        let prefix = str::from_utf8(name).ok()?.strip_prefix(area)?;
         Some((prefix.to_owned(), str::from_utf8(value).ok()?.parse().ok()?))
     };
     let rows = found.iter().map(|kv| row(&kv.key, &kv.value)).collect::<Option<_>>();
     rows.ok_or_else(|| {
-        let detail =
-            format!("a value under `{OFFSET_PREFIX}` is not a number. Restore its original value");
+        let detail = format!("a value under `{area}` is not a number. Restore its original value");
         cluster.wire.error(ErrorKind::Corrupt, READ, detail)
     })
 }
