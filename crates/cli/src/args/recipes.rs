@@ -164,7 +164,7 @@ pub(crate) struct MoveArgs {
     /// Also move fleets whose URLs have a longer prefix
     #[arg(long)]
     pub(crate) all_prefixes: bool,
-    /// Apply --overwrite and --delete even if a URL looks wrong
+    /// Continue even if a URL looks wrong, such as that of an old store without records
     #[arg(long)]
     pub(crate) force: bool,
     /// Where to write the undo file, which must not exist yet [default: a new file in the user's

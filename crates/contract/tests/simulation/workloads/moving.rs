@@ -21,6 +21,8 @@ async fn move_and_compare(run: &Run, judge: &Judge) -> Result<()> {
     let mut options = TransferOptions::default();
     options.is_final = old.store().guarantees().has(Property::Records);
     options.rehearsal = !options.is_final;
+    // A workload that only takes locks leaves no records.
+    options.force = true;
     old.transfer_to(&new, options).await?;
     run.journal.reach("Client::transfer_to");
     if options.is_final {

@@ -68,12 +68,12 @@ pub(super) fn objection(request: &Request, diff: &Diff) -> Option<String> {
     nesting(request, diff)
         .or_else(|| other_fleets(request, diff))
         .or_else(|| wrong_url(request, diff).filter(|_| !request.options.force))
-        .or_else(|| wrong_closure(request, diff).filter(|_| !request.options.force))
+        .or_else(|| wrong_source(request, diff).filter(|_| !request.options.force))
         .or_else(|| missing_option(request, diff))
 }
 
-/// The new store of an earlier move is where the fleet's current records are.
-fn wrong_closure(Request { old, new, options, .. }: &Request, diff: &Diff) -> Option<String> {
+/// Rejects an old store that an earlier move has replaced, or that no client appears to use.
+fn wrong_source(Request { old, new, options, .. }: &Request, diff: &Diff) -> Option<String> {
     let (old, new) = (old.as_ref()?.store(), new.store());
     if let Some(closed) = diff.source.closure(&gate::layout(old.as_ref()))
         && closed.to != new.to_string()
@@ -84,14 +84,10 @@ fn wrong_closure(Request { old, new, options, .. }: &Request, diff: &Diff) -> Op
             printable(&closed.to)
         ));
     }
-    let closed = diff.target.closure(&gate::layout(new.as_ref())).filter(|_| options.is_final)?;
-    let is_empty = diff.moving(&diff.source).next().is_none();
-    let is_known = [old.to_string(), new.to_string()].contains(&closed.to);
-    (is_empty && !is_known).then(|| {
+    (options.is_final && diff.moving(&diff.source).next().is_none()).then(|| {
         format!(
-            "its clients have moved to {}, and the old store {old} is empty. Check the URL, or \
-             pass --force",
-            printable(&closed.to)
+            "the old store {old} has no records, so its URL may be mistyped. Check the URL, or \
+             pass --force if its clients only take locks"
         )
     })
 }

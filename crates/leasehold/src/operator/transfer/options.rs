@@ -26,7 +26,8 @@ pub struct TransferOptions {
     pub allow_lower_fences: bool,
     /// Also move fleets whose URLs have a longer `prefix`.
     pub all_prefixes: bool,
-    /// Overwrite and delete even if a URL appears to be wrong.
+    /// Continue even if a URL appears to be wrong. A final move from a store without records needs
+    /// this.
     pub force: bool,
 }
 
