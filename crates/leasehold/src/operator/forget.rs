@@ -78,6 +78,7 @@ impl Client {
                 Attempt::Refused(ahead) => return Ok(Forgotten::Held(ahead)),
                 Attempt::Held(guard) => guard,
             };
+            Box::pin(self.forget_copies(key, &past)).await?;
             if has_record {
                 guard.write(&Record::empty()).await?;
             }
@@ -107,6 +108,24 @@ impl Client {
         job::unlist(handle, key).await?;
         default_if_unusable(KeyList::OFFICES.remove(handle, key).await)?;
         Ok(forgotten)
+    }
+
+    /// Deletes the copies that resharding left on other shards, which clients would read again if
+    /// the key moved back. `related` names the key's other records.
+    async fn forget_copies(&self, key: &Key, related: &[Key]) -> Result<()> {
+        let own = self.store().shard_of(key);
+        for (shard, handle) in self.handles().iter().enumerate() {
+            // Each shard has its own lists, which are not copies.
+            if shard == own || records::is_internal(key.as_str()) {
+                continue;
+            }
+            for name in related.iter().chain([key]) {
+                delete(handle, name).await?;
+            }
+            job::unlist(handle, key).await?;
+            default_if_unusable(KeyList::OFFICES.remove(handle, key).await)?;
+        }
+        Ok(())
     }
 }
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use leasehold::{Away, Client, ErrorKind, PauseEnd, Schedule, TransferOptions, stores};
+use leasehold::{Away, Client, ErrorKind, Forgotten, PauseEnd, Schedule, TransferOptions, stores};
 use tokio::time::sleep;
 
-use super::fleet::{JOB, client, run_workload, snapshot};
+use super::fleet::{JOB, client, key, run_workload, snapshot};
 use super::{NEW, OLD, plan, server, simulate, transfer, transfer_error, url};
 
 async fn can_lock(client: &Client, key: &str) -> bool {
@@ -27,6 +27,18 @@ fn a_transfer_must_be_final_or_a_rehearsal() {
         assert_eq!(client(NEW).store().records("").await.unwrap(), []);
         transfer(OLD, NEW, "").await.unwrap();
         assert!(can_lock(&client(OLD), "k").await);
+    });
+}
+
+#[test]
+fn a_final_transfer_from_an_empty_store_needs_force() {
+    simulate(async {
+        assert!(transfer_error(OLD, NEW, "final").await.contains("has no records"));
+        assert!(can_lock(&client(OLD), "k").await);
+        transfer(OLD, NEW, "").await.unwrap();
+        assert!(transfer_error(OLD, NEW, "final").await.contains("has no records"));
+        transfer(OLD, NEW, "final force").await.unwrap();
+        assert!(!can_lock(&client(OLD), "k").await);
     });
 }
 
@@ -78,7 +90,7 @@ fn a_lock_and_a_racing_transfer_never_both_succeed() {
                 sleep(Duration::from_millis(delay * 333)).await;
                 old.mutex("k").unwrap().lock().await
             };
-            let (guard, transferred) = tokio::join!(locking, transfer(OLD, NEW, "final"));
+            let (guard, transferred) = tokio::join!(locking, transfer(OLD, NEW, "final force"));
             assert!(
                 guard.is_ok() != transferred.is_ok(),
                 "{idle} {delay}: {guard:?} {transferred:?}"
@@ -181,5 +193,29 @@ fn resharding_waits_only_for_keys_that_change_servers() {
         let smaller = stores::shards(&url(("ab", ""))).unwrap();
         assert!(smaller.adopt().await.unwrap_err().to_string().contains("--from"));
         assert_eq!(smaller.adopt_from(None, true).await.unwrap(), ["lab://c"]);
+    });
+}
+
+#[test]
+fn a_forgotten_key_stays_forgotten_when_it_moves_back() {
+    let all: Vec<_> = (0..48).map(|number| (number % 8, number)).collect();
+    simulate(async {
+        let (one, two) = ("shard:lab://a", url(("ab", "")));
+        run_workload(one, &all, 1).await;
+        let shards = stores::shards(&two).unwrap();
+        shards.adopt().await.unwrap();
+        assert!(!can_lock(&client("lab://b"), "k").await, "a plain URL must be rejected");
+        for item in &all[..40] {
+            assert_eq!(client(&two).forget(&*key(*item)).await.unwrap(), Forgotten::Done);
+        }
+        // The old shard keeps its operator actions and incidents, which do not decide any work.
+        let state = async |url| {
+            let mut state = snapshot(url, &all).await;
+            state.retain(|it| !it.starts_with("OperatorAction") && !it.starts_with("Incident"));
+            state
+        };
+        let before = state(&*two).await;
+        stores::shards(one).unwrap().adopt_from(Some(&shards), false).await.unwrap();
+        assert_eq!(state(one).await, before);
     });
 }

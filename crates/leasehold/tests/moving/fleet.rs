@@ -20,7 +20,7 @@ pub(super) fn client(url: &str) -> Client {
 
 /// Some keys are too long to embed in a history record's name, and some have a `{tag}` that selects
 /// their shard.
-fn key((kind, number): WorkItem) -> String {
+pub(super) fn key((kind, number): WorkItem) -> String {
     let tail = ["", "/{tag}", &"x".repeat(220)][number % 3].to_owned();
     format!("{}/{number}{tail}", KINDS[kind])
 }

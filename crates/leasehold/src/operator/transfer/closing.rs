@@ -78,8 +78,8 @@ impl Closures {
         outcome
     }
 
-    /// Opens the store of `new`, whose records these are. The `shared` shards also belong to the old
-    /// store, so they stay closed to its clients.
+    /// Opens the store of `new`, whose records these are. The `shared` shards stay closed to clients
+    /// with any other shard list.
     pub(super) async fn open(&self, new: &Client, shared: &[usize]) -> Result<()> {
         let open_to = Some(gate::layout(new.store().as_ref()));
         let closed = Closed { to: new.store().to_string(), open_to };

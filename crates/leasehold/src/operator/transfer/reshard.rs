@@ -74,18 +74,16 @@ impl Shards {
             return Err(Error::new(ErrorKind::Invalid, ATTEMPT, detail).at(self));
         }
         let new = Layout::new(&ours, &servers)?;
-        let mut shared = BTreeSet::new();
         for names in &layouts {
             let old = Layout::new(names, &servers)?;
             // The new list is written after the copy, so newer records may exist since then.
             let is_copied = names.iter().any(|name| lists.get(name) == Some(&ours));
-            if Box::pin(old.hand_over(&new, lists.is_empty(), is_copied)).await? {
-                shared.extend(names.iter().filter_map(|name| new.position(name)));
-            }
+            Box::pin(old.hand_over(&new, lists.is_empty(), is_copied)).await?;
         }
         if !layouts.is_empty() {
-            let shared: Vec<_> = shared.into_iter().collect();
-            Closures::read(&new.client, &[]).await?.open(&new.client, &shared).await?;
+            // This also rejects clients that use the plain URL of an added server.
+            let all: Vec<_> = (0..ours.len()).collect();
+            Closures::read(&new.client, &[]).await?.open(&new.client, &all).await?;
         }
         // Removed shards get the list too, because clients before 0.3.0 check nothing else.
         servers.retain(|name, _| ours.contains(name) || gone.contains(name));
@@ -143,12 +141,12 @@ impl Layout {
         Ok(all)
     }
 
-    /// Closes these servers and copies their records. Returns `false` if the layout was only
-    /// assumed, and turns out to be unused.
-    async fn hand_over(&self, new: &Self, is_assumed: bool, is_copied: bool) -> Result<bool> {
+    /// Closes these servers and copies their records, unless the layout was only assumed and turns
+    /// out to be unused.
+    async fn hand_over(&self, new: &Self, is_assumed: bool, is_copied: bool) -> Result<()> {
         let before = self.inventory().await?;
         if is_assumed && before.entries.is_empty() {
-            return Ok(false);
+            return Ok(());
         }
         let layout = if self.names.len() > 1 { &self.names[..] } else { &[] };
         if let Some(closed) = before.closure(layout)
@@ -172,8 +170,7 @@ impl Layout {
             }
             self.copy_to(new, is_copied).await
         });
-        Closures::read(&self.client, &[]).await?.close_for(&new.client, copying).await?;
-        Ok(true)
+        Closures::read(&self.client, &[]).await?.close_for(&new.client, copying).await
     }
 
     async fn copy_to(&self, new: &Self, is_copied: bool) -> Result<()> {
