@@ -57,6 +57,52 @@ async fn a_retry_after_midnight_keeps_its_scheduled_day() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_changed_zone_does_not_repeat_the_last_run() {
+    // A call before 03:00 in the new zone replaces the stored schedule.
+    for calls_early in [false, true] {
+        let (client, _) = start().await;
+        let job = |zone| {
+            let job = client.job("k", Schedule::cron("0 3 * * *", zone).unwrap()).unwrap();
+            job.no_later_than(5 * MINUTE)
+        };
+        let (old, new) = (job("UTC"), job("America/Bogota"));
+        elapse(SECOND).await;
+        succeed(&old).await;
+        if calls_early {
+            assert!(matches!(new.begin().await.unwrap(), Begin::Ran(_)));
+        }
+        elapse(5 * HOUR).await;
+        for job in [&new, &new, &old, &new] {
+            let begun = job.begin().await.unwrap();
+            assert!(matches!(begun, Begin::Ran(_)), "{begun:?}");
+        }
+        assert_eq!(health_after(&client, DAY).await, Fine);
+        succeed(&new).await;
+        assert!(status(&client).await.runs.iter().all(|run| run.missed == 0));
+        assert_overdue_after(&client, DAY + 5 * MINUTE).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_changed_zone_skips_no_other_run() {
+    for (before, after, zone, wait, succeeds) in [
+        ("0 * * * *", "0 * * * *", "America/Bogota", HOUR, true),
+        ("0 3 * * *", "0 2 * * *", "America/Bogota", 4 * HOUR, true),
+        ("0 3,4 * * *", "0 3,4 * * *", "America/Bogota", 6 * HOUR, true),
+        ("0 3 * * *", "0 3 * * *", "Asia/Tokyo", 15 * HOUR, true),
+        ("0 3 * * *", "0 3 * * *", "America/Bogota", 5 * HOUR, false),
+    ] {
+        let (client, _) = start().await;
+        let job = |times, zone| client.job("k", Schedule::cron(times, zone).unwrap()).unwrap();
+        elapse(SECOND).await;
+        turn(&job(before, "UTC")).await.end(succeeds, None).await.unwrap();
+        assert!(!matches!(job(after, zone).begin().await.unwrap(), Begin::Turn(_)));
+        elapse(wait).await;
+        succeed(&job(after, zone)).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_interrupted_version_counts_as_an_attempt() {
     let (client, _) = start().await;
     turn(&version(&client, "k", "v1")).await.give_up().await.unwrap();

@@ -67,6 +67,16 @@ impl Cron {
         self.zone.to_offset(Timestamp::from_second(second).unwrap_or(Timestamp::MAX)).seconds()
     }
 
+    /// When the local time here is what it was in another `zone` at `time`. Returns `None` if the
+    /// expression follows the wall clock, because its local times may then occur twice.
+    pub(super) fn same_local_time(&self, time: Duration, zone: &str) -> Option<Duration> {
+        if zone == self.zone() || self.follows_wall_clock() {
+            return None;
+        }
+        let time = Timestamp::from_millisecond(time.as_millis().try_into().ok()?).ok()?;
+        self.first_instant_at(TimeZone::get(zone).ok()?.to_datetime(time)).ok().map(unix_time)
+    }
+
     pub(super) fn note(&self) -> Option<&str> {
         self.expression.note.as_deref()
     }

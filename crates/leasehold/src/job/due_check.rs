@@ -57,7 +57,13 @@ impl Job {
         if state.is_some_and(|it| it.failures_before(&period.name) > self.policy.retries) {
             return Due::Failed;
         }
-        let last = state.map(JobState::last);
+        let mut last = state.map(JobState::last);
+        if let Some(last) = &mut last
+            && let Some(until) = state.and_then(|it| it.covered_until(&self.schedule))
+        {
+            // A run covers the periods that start before its own.
+            last.period_begins = Some(until.saturating_add(Duration::from_millis(1)));
+        }
         let done = |name: &str| state.is_some_and(|state| state.is_done(name));
         let is_trigger =
             self.purpose == Purpose::Periodic && self.schedule.version_name().is_some();

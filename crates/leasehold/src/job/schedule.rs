@@ -181,6 +181,17 @@ impl Schedule {
         ScheduledTime { unix, utc_offset }
     }
 
+    /// For a cron expression with fixed times, when the local time is what it was in another `zone`
+    /// at `time`.
+    #[cfg_attr(not(feature = "cron"), expect(unused_variables, reason = "only cron has a zone"))]
+    pub(super) fn same_local_time(&self, time: Duration, zone: &str) -> Option<Duration> {
+        match &self.0 {
+            When::Every(_) | When::Version(_) => None,
+            #[cfg(feature = "cron")]
+            When::Cron(cron) => cron.same_local_time(time, zone),
+        }
+    }
+
     pub(super) fn note(&self) -> Option<&str> {
         match &self.0 {
             When::Every(_) | When::Version(_) => None,
@@ -252,6 +263,9 @@ pub(super) struct StoredPlan {
     /// Whether no run has used this schedule yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_had_no_run: bool,
+    /// The last run's time zone, if only the zone has changed since.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) ran_in: Option<String>,
 }
 
 /// Limits that only affect a job's health.
@@ -280,6 +294,7 @@ impl StoredPlan {
             too_long: alarms.too_long.map(millis),
             alarm_after: alarms.without_success.map(millis),
             has_had_no_run: false,
+            ran_in: None,
         }
     }
 
@@ -295,6 +310,14 @@ impl StoredPlan {
     pub(super) fn is_of(&self, schedule: &Schedule) -> bool {
         let other = Self::new(schedule, Policy::default(), Alarms::default());
         (self.every, &self.cron) == (other.every, &other.cron)
+    }
+
+    /// The last run's time zone, if that run had the same cron expression as `schedule`.
+    pub(super) fn zone_of_last_run(&self, schedule: &Schedule) -> Option<&str> {
+        let (times, zone) = self.cron.as_ref()?;
+        let (other, _) = Self::new(schedule, Policy::default(), Alarms::default()).cron?;
+        let zone = if self.has_had_no_run { self.ran_in.as_ref()? } else { zone };
+        (*times == other).then_some(zone.as_str())
     }
 
     pub(super) fn at_least(&self) -> Duration {

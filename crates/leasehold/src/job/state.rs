@@ -77,7 +77,8 @@ pub(super) struct JobState {
     /// release drops this field, their callers' `retries` decide whether they run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     retried: Vec<String>,
-    // Older releases drop the fields below when they write, so no scheduling rule depends on them.
+    // Older releases drop the fields below when they write, so no scheduling rule depends on them,
+    // except the one for a changed time zone.
     /// The attempt number within the period, starting at 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     tries: Option<u32>,
@@ -216,6 +217,14 @@ impl JobState {
         })
     }
 
+    /// If the job has moved to a time zone that is behind the last successful run's, returns when
+    /// that run's scheduled local time comes around again. The run covers all periods until then.
+    pub(super) fn covered_until(&self, schedule: &Schedule) -> Option<Duration> {
+        let begins = Duration::from_millis(self.period_begins.filter(|_| self.ok == Some(true))?);
+        let zone = self.plan.as_ref()?.zone_of_last_run(schedule)?;
+        schedule.same_local_time(begins, zone).filter(|again| *again > begins)
+    }
+
     /// Stores the changed schedule of a caller that is skipping `period`. Returns `None` if nothing
     /// changed or a runner may still write the record. If `may_postpone` is set, a later limit in
     /// `plan` is a change too.
@@ -238,7 +247,12 @@ impl JobState {
             })?;
             plan.has_had_no_run = stored.has_had_no_run;
         } else {
-            (state.next, plan.has_had_no_run) = (period.next.map(millis), true);
+            let covered = self.covered_until(schedule).filter(|it| period.begins <= Some(*it));
+            let next = covered.map_or(period.next, |it| schedule.period(it).ok()?.next);
+            (state.next, plan.has_had_no_run) = (next.map(millis), true);
+        }
+        if plan.has_had_no_run {
+            plan.ran_in = self.plan().zone_of_last_run(schedule).map(str::to_owned);
         }
         Some(Self { plan: Some(plan), ..state })
     }
