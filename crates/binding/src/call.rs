@@ -235,24 +235,24 @@ impl Call {
     /// Validates the request and returns its work. A release removes its hold from `handles`
     /// immediately.
     pub fn begin(mut self, handles: &Arc<Handles>) -> Result<Work> {
-        let backend = handles.backend(self.engine.unwrap_or(1))?;
+        let engine = self.engine.unwrap_or(1);
+        let backend = || handles.backend(engine);
         Ok(match self.op {
             Operation::FenceCheck | Operation::FenceWrite => {
                 let (request, op) = (self.request::<FileRequest>()?, self.op);
                 Work::blocking(move || request.execute(matches!(op, Operation::FenceWrite)))
             }
             Operation::CredentialsWanted => {
-                // This long-lived request must not keep a dropped engine's connections open.
-                let callback = Arc::clone(backend.callback());
-                Work::of(async move { Ok(callback.next_request().await.into()) })
+                let request = handles.callback(engine)?.next_request();
+                Work::of(async move { Ok(request.await.into()) })
             }
             Operation::Credentials => {
-                backend.callback().respond(self.request()?);
+                handles.callback(engine)?.respond(self.request()?);
                 Work::done(())
             }
             Operation::Metrics => Work::done(metrics::snapshot()),
             Operation::Count => {
-                self.request::<CountRequest>()?.count(backend.metrics(), &parse_key(&self.key)?);
+                self.request::<CountRequest>()?.count(backend()?.metrics(), &parse_key(&self.key)?);
                 Work::done(())
             }
             Operation::Next => {
@@ -268,8 +268,8 @@ impl Call {
             | Operation::End
             | Operation::Finish
             | Operation::Proclaim
-            | Operation::Detach => self.operate_on_hold(handles, backend.is_for_parent())?,
-            _ => match &*backend {
+            | Operation::Detach => self.operate_on_hold(handles, backend()?.is_for_parent())?,
+            _ => match &*backend()? {
                 Backend::Store(engine) => self.in_store(handles, Arc::clone(engine))?,
                 #[cfg(feature = "gateway")]
                 Backend::Gateway(gateway) => self.through_gateway(handles, Arc::clone(gateway))?,

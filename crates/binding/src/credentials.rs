@@ -80,7 +80,13 @@ impl CallbackAnswer {
 #[derive(Debug, Default)]
 pub(crate) struct Callback {
     pending: Mutex<PendingRequest>,
-    requested: Notify,
+    requested: Arc<Notify>,
+}
+
+impl Drop for Callback {
+    fn drop(&mut self) {
+        self.requested.notify_one();
+    }
 }
 
 #[derive(Debug, Default)]
@@ -102,10 +108,14 @@ impl Callback {
         Ok(receiver.await??)
     }
 
-    /// Waits until credentials are needed, and returns the request's ticket. Cancel safe.
-    pub(crate) async fn next_request(&self) -> u64 {
-        self.requested.notified().await;
-        self.pending.lock().ticket
+    /// Waits until credentials are needed, and returns the request's ticket. Returns `None` once
+    /// the engine and its store have been dropped. Cancel safe.
+    pub(crate) fn next_request(self: &Arc<Self>) -> impl Future<Output = Option<u64>> + use<> {
+        let (callback, requested) = (Arc::downgrade(self), Arc::clone(&self.requested));
+        async move {
+            requested.notified().await;
+            callback.upgrade().map(|callback| callback.pending.lock().ticket)
+        }
     }
 
     /// Completes the pending request. A response to an earlier ticket is ignored, because its

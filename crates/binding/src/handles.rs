@@ -1,11 +1,12 @@
 //! Maps the numeric ids that other languages use to engines, holds and streams.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use foldhash::HashMap;
 use parking_lot::Mutex;
 
 use crate::backend::Backend;
+use crate::credentials::Callback;
 use crate::engine::Engine;
 use crate::events::Events;
 use crate::hold::Hold;
@@ -15,6 +16,8 @@ use crate::problem::{Problem, Result};
 #[derive(Debug, Default)]
 pub struct Handles {
     engines: Mutex<IdMap<Backend>>,
+    /// The credentials callbacks of removed engines, whose stores may still be in use.
+    callbacks: Mutex<HashMap<i64, Weak<Callback>>>,
     holds: Mutex<IdMap<Hold>>,
     streams: Mutex<IdMap<Events>>,
 }
@@ -46,7 +49,7 @@ impl<T> IdMap<T> {
 }
 
 impl Handles {
-    /// Registers an engine permanently, and returns its id.
+    /// Registers an engine, and returns its id.
     pub fn add_engine(&self, engine: Engine) -> i64 {
         self.add_backend(Backend::Store(Arc::new(engine)))
     }
@@ -58,6 +61,24 @@ impl Handles {
             #[cfg(feature = "gateway")]
             Backend::Gateway(_) => Err(Problem::invalid("this client uses a gateway")),
         }
+    }
+
+    /// Removes an engine, and returns the work that writes its history and drops it. Its holds,
+    /// streams and running calls are unaffected, and the connections close after the last of them.
+    pub fn remove_engine(&self, number: i64) -> Result<impl Future<Output = ()> + use<>> {
+        let engine = self.engine(number)?;
+        let mut callbacks = self.callbacks.lock();
+        callbacks.retain(|_, callback| callback.strong_count() > 0);
+        callbacks.insert(number, Arc::downgrade(&engine.callback));
+        self.engines.lock().all.remove(&number);
+        Ok(async move {
+            tokio::join!(engine.reader.flush_history(), engine.reader.refund_permits());
+        })
+    }
+
+    pub(crate) fn callback(&self, engine: i64) -> Result<Arc<Callback>> {
+        let own = self.backend(engine).map(|backend| Arc::clone(backend.callback()));
+        own.or_else(|error| self.callbacks.lock().get(&engine).and_then(Weak::upgrade).ok_or(error))
     }
 
     pub(crate) fn add_backend(&self, backend: Backend) -> i64 {

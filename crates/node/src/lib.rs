@@ -145,6 +145,12 @@ impl Bridge {
         to_json(opened)
     }
 
+    /// Forgets a store's id. Its connections close once its holds, streams and calls have ended.
+    #[napi(catch_unwind)]
+    pub fn close(&self, engine: i64) {
+        self.thread.remove_engine(engine);
+    }
+
     /// Returns the first argument for the static methods that every lock uses. They are static
     /// because napi's `this` checks cost more than the methods themselves.
     #[napi(catch_unwind)]

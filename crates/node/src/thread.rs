@@ -212,6 +212,17 @@ impl NodeThread {
         });
     }
 
+    pub(crate) fn remove_engine(self: &Arc<Self>, engine: i64) {
+        self.run_all_gathered();
+        let Ok(removing) = self.dispatcher.handles.remove_engine(engine) else { return };
+        let work = Work::lasting(async move {
+            removing.await;
+            Ok(Value::Null)
+        });
+        // Nobody waits for the response, and JavaScript's call ids are positive.
+        self.run(-engine, work, false);
+    }
+
     pub(crate) fn cancel(self: &Arc<Self>, id: i64) {
         if !self.dispatcher.cancel(id) {
             self.run_all_gathered();
