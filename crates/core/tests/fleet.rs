@@ -36,7 +36,7 @@ fn the_cores_of_the_fleet_follow_from_the_measured_costs() {
         [renewals, pairs, renewals + pairs]
     };
     let (redis, postgres) = (cores("| Redis |"), cores("| PostgreSQL |"));
-    let rows = ["| 11,100 |", "| 16,700 |", "| together | |"].iter().enumerate();
+    let rows = ["| 11,100 |", "| 16,700 |", "| 27,800 |"].iter().enumerate();
     let rows = rows.map(|(at, row)| format!("{row} {:.1} | {:.1} |", redis[at], postgres[at]));
     let texts = rows.chain([format!("uses {:.1} of a core", redis[2] / 16.0)]);
     let missing: Vec<_> = texts.filter(|text| !page().contains(text)).collect();

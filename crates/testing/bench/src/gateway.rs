@@ -1,82 +1,106 @@
-//! Starts a gateway and sends it lock requests over HTTP.
+//! Starts a gateway with its default settings, and sends it requests over HTTP.
 
-use std::net::Ipv4Addr;
+use std::ffi::OsStr;
+use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
 
-use futures::future::join_all;
 use leasehold_testbed::Port;
-use serde_json::{Value, json};
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::TcpStream;
+use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
 use crate::built::built;
 use crate::callers::new_key;
+use crate::http::Connection;
 use crate::turn::Caller;
 
 /// A `leasehold serve` process, which is killed on drop.
-pub(crate) struct Gateway(Child, Port);
+pub(crate) struct Gateway {
+    process: Child,
+    port: Port,
+    access_token: String,
+    _home: TempDir,
+}
 
 impl Gateway {
-    pub(crate) fn start(store: &str) -> Self {
-        let (port, mut serve) = (Port::take(), Command::new(built("leasehold")));
-        serve.args(["--quiet", "serve", "--no-auth"]);
-        serve.arg(format!("--listen=127.0.0.1:{}", port.number()));
-        Self(serve.env("LEASEHOLD_STORE", store).kill_on_drop(true).spawn().unwrap(), port)
-    }
-
-    pub(crate) async fn callers(&mut self, count: usize) -> Vec<Http> {
-        let port = self.1.number();
+    /// Returns once the gateway serves requests.
+    pub(crate) async fn start(store: &str) -> Self {
+        let (port, home) = (Port::take(), tempfile::tempdir().unwrap());
+        let serve = || {
+            let mut command = Command::new(built("leasehold"));
+            command.args(["--quiet", "serve", &format!("--listen=127.0.0.1:{}", port.number())]);
+            // The user's settings must not apply, and the generated token must not stay behind.
+            let variables =
+                [("HOME", home.path().as_os_str()), ("LEASEHOLD_STORE", OsStr::new(store))];
+            command.env_clear().envs(variables).kill_on_drop(true);
+            command
+        };
+        let mut process = serve().spawn().unwrap();
         tokio::select! {
-            callers = join_all((0..count).map(|_| Http::connect(port))) => callers,
-            status = self.0.wait() => panic!("the gateway ended: {status:?}"),
+            () = wait_until_ready(port.number()) => {}
+            status = process.wait() => panic!("the gateway exited: {status:?}"),
+        }
+        let printed = serve().arg("--print-token").output().await.unwrap();
+        assert!(printed.status.success(), "{}", String::from_utf8_lossy(&printed.stderr));
+        let access_token = String::from_utf8(printed.stdout).unwrap().trim().to_owned();
+        Self { process, port, access_token, _home: home }
+    }
+
+    pub(crate) fn pid(&self) -> u32 {
+        self.process.id().unwrap()
+    }
+
+    pub(crate) async fn callers(&self, count: usize, requests: Requests) -> Vec<GatewayCaller> {
+        let mut callers = Vec::new();
+        for _ in 0..count {
+            let connection = Connection::open(self.port.number(), Some(&self.access_token)).await;
+            callers.push(GatewayCaller { connection: connection.unwrap(), requests });
+        }
+        callers
+    }
+}
+
+async fn wait_until_ready(port: u16) {
+    loop {
+        match Connection::open(port, None).await {
+            Ok(mut connection) => return connection.get("/healthz").await,
+            Err(_) => tokio::time::sleep(Duration::from_millis(10)).await,
         }
     }
 }
 
-/// An HTTP client with one keep-alive connection.
-pub(crate) struct Http(BufReader<TcpStream>);
-
-impl Http {
-    /// Retries until the gateway is listening.
-    async fn connect(port: u16) -> Self {
-        loop {
-            if let Ok(stream) = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await {
-                stream.set_nodelay(true).unwrap();
-                return Self(BufReader::new(stream));
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-    }
-
-    async fn ask(&mut self, path: &str, body: &Value) -> Value {
-        let body = body.to_string();
-        let request = format!(
-            "POST {path} HTTP/1.1\r\nHost: localhost\r\n\
-             Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
-            body.len()
-        );
-        self.0.write_all(request.as_bytes()).await.unwrap();
-        let (mut line, mut length) = (String::new(), 0);
-        while self.0.read_line(&mut line).await.unwrap() > "\r\n".len() {
-            line.make_ascii_lowercase();
-            if let Some(digits) = line.strip_prefix("content-length: ") {
-                length = digits.trim().parse().unwrap();
-            }
-            line.clear();
-        }
-        let mut answer = vec![0; length];
-        self.0.read_exact(&mut answer).await.unwrap();
-        serde_json::from_slice(&answer).unwrap()
-    }
+/// The two requests that make up a pair.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Requests {
+    /// Acquires and releases a new key.
+    Lock,
+    /// The same with a `request_id`, as leasehold's clients send it.
+    LockWithId,
+    /// Reads `/healthz` twice, which is the least that two requests can cost.
+    Empty,
 }
 
-impl Caller for Http {
+pub(crate) struct GatewayCaller {
+    connection: Connection,
+    pub(crate) requests: Requests,
+}
+
+impl Caller for GatewayCaller {
     async fn pair(&mut self) {
+        let body = match self.requests {
+            Requests::Lock => "{}".to_owned(),
+            Requests::LockWithId => {
+                let [high, low] = [0, 1].map(|half: u8| RandomState::new().hash_one(half));
+                format!(r#"{{"request_id":"{high:016x}{low:016x}"}}"#)
+            }
+            Requests::Empty => {
+                self.connection.get("/healthz").await;
+                return self.connection.get("/healthz").await;
+            }
+        };
         let key = new_key().replace('/', "%2F");
-        let grant = self.ask(&format!("/v1/locks/{key}/acquire"), &json!({})).await;
-        let token = json!({ "token": grant["token"] });
-        let ended = self.ask(&format!("/v1/locks/{key}/release"), &token).await;
-        assert_eq!(ended["held"], true, "{grant} {ended}");
+        let grant = self.connection.post(&format!("/v1/locks/{key}/acquire"), &body).await;
+        let body = format!(r#"{{"token":{}}}"#, grant["token"]);
+        let released = self.connection.post(&format!("/v1/locks/{key}/release"), &body).await;
+        assert_eq!(released["held"], true, "{released}");
     }
 }

@@ -11,10 +11,12 @@
 
 mod built;
 mod callers;
+mod cpu;
 mod delay;
 mod effort;
 mod gateway;
 mod hand_off;
+mod http;
 mod overview;
 mod pages;
 mod partner;
@@ -26,7 +28,7 @@ mod tables;
 mod turn;
 mod worker;
 
-use std::panic::catch_unwind;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use self::effort::Effort;
 use self::table::{Sheet, Table};
@@ -70,9 +72,13 @@ fn main() {
         for sheet in sheets.iter_mut().filter(|sheet| is_measured(sheet.table)) {
             eprintln!("Measuring the table {} on {name}", sheet.table.name);
             let measure = sheet.table.measure;
-            match &subject {
-                Some(subject) => runtime.block_on(measure(sheet, subject, effort)),
-                None => sheet.add_gap(name, "did not start"),
+            // A table may start more servers, which can fail too.
+            let has_run = subject.as_ref().is_some_and(|subject| {
+                let run = AssertUnwindSafe(|| runtime.block_on(measure(sheet, subject, effort)));
+                catch_unwind(run).is_ok()
+            });
+            if !has_run {
+                sheet.add_gap(name, "did not start");
             }
         }
     }

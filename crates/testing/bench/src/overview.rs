@@ -1,11 +1,11 @@
-//! Selects the results from `figures.md` that the performance page and the README repeat.
+//! Selects the results from `figures.md` that other pages repeat or calculate with.
 
 use std::collections::HashMap;
 
 use crate::delay::{DELAYED_NETWORK, LOOPBACK};
 use crate::processes::ADVISORY;
-use crate::table::{Table, markdown};
-use crate::tables::{durable, load, rivals};
+use crate::table::{Row, Table, markdown};
+use crate::tables::{durable, gateway, load, rivals, server_time};
 
 const RATIO: &str = "ours ÷ theirs";
 
@@ -73,6 +73,21 @@ fn lines_of_load<'a>(figures: &'a str, table: &Table) -> Vec<Line<'a>> {
     .collect()
 }
 
+fn lines_of_gateway(figures: &str) -> Vec<Line<'_>> {
+    let mut all = rows(figures, &gateway::TABLE).into_iter();
+    let busy = all.find(|cells| cells["requests"] == gateway::PLAIN && cells["callers"] == "64");
+    let Some(busy) = busy else { return Vec::new() };
+    let peers = [
+        ("etcd's lock API", gateway::AGAINST_ETCD),
+        ("two empty requests", gateway::AGAINST_EMPTY),
+    ];
+    Vec::from(peers.map(|(peer, column)| {
+        let mut cells = busy.clone();
+        cells.extend([("from", "HTTP"), ("compared with", peer), (RATIO, busy[column])]);
+        Line { load: "gateway on Redis, 64 callers".to_owned(), cells, far: None }
+    }))
+}
+
 fn lines_of_rivals(figures: &str) -> Vec<Line<'_>> {
     let all = rows(figures, &rivals::TABLE).into_iter();
     all.map(|cells| {
@@ -95,10 +110,13 @@ fn choose(lines: Vec<Line<'_>>, is_usual: impl Fn(&Cells) -> bool) -> Vec<Line<'
 
 /// The first table on the performance page. It includes the lowest ratio of all tables.
 pub(crate) fn first_table(figures: &str) -> String {
-    let mut lines = Vec::new();
-    for table in [&load::TABLE, &durable::TABLE] {
-        lines.extend(choose(lines_of_load(figures, table), |cells| cells["callers"] != "1"));
-    }
+    let mut lines = choose(lines_of_load(figures, &load::TABLE), |cells| {
+        cells["callers"] != "1" && cells["from"] != load::OLD_NODE
+    });
+    lines.extend(lines_of_gateway(figures));
+    lines.extend(choose(lines_of_load(figures, &durable::TABLE), |cells| {
+        cells["callers"] != "1" && cells["compared with"] != durable::DURABLE_HOLDS
+    }));
     lines.extend(choose(lines_of_rivals(figures), |cells| {
         cells["processes"] != "1" && cells["compared with"] == ADVISORY
     }));
@@ -133,13 +151,9 @@ pub(crate) fn headline(figures: &str) -> String {
     };
     let mut near = rows(figures, &load::TABLE);
     near.retain(|cells| cells["network"] == LOOPBACK);
-    let clients = near.iter().map(|cells| cells["from"]);
-    let newest_node = clients.filter(|from| from.starts_with("Node")).max();
     near.sort_by(|a, b| value(b[RATIO]).total_cmp(&value(a[RATIO])));
-    let busy = near.iter().filter(|cells| {
-        let is_old_node = cells["from"].starts_with("Node") && Some(cells["from"]) != newest_node;
-        cells["callers"] == "64" && !is_old_node
-    });
+    let busy =
+        near.iter().filter(|cells| cells["callers"] == "64" && cells["from"] != load::OLD_NODE);
     let mut lines: Vec<_> = busy.map(|cells| row("Redis, 64 callers", cells)).collect();
     let slowest = near.iter().rfind(|cells| cells["callers"] == "1");
     lines.extend(slowest.map(|cells| row("Redis, 1 caller", cells)));
@@ -149,4 +163,29 @@ pub(crate) fn headline(figures: &str) -> String {
         }
     }
     markdown(&["workload", "client", "locks per second", "compared with", "relative speed"], &lines)
+}
+
+/// Calculates the server cores that the fleet in `docs/large-fleets.md` needs. Its 100,000
+/// processes each renew every 9 s, and each of its million keys is acquired once a minute.
+pub(crate) fn fleet_load(figures: &str) -> Option<String> {
+    let all = rows(figures, &server_time::TABLE);
+    let cores = |store: &str| {
+        let cells = all.iter().find(|cells| cells["store"] == store)?;
+        let renewals = value(cells[server_time::RENEWAL]) * 100.0 / 9.0;
+        let pairs = value(cells[server_time::PAIR]) * 1000.0 / 60.0;
+        Some([renewals, pairs, renewals + pairs])
+    };
+    let (redis, postgres) = (cores("Redis")?, cores("PostgreSQL")?);
+    let loads = [
+        ("renewals (every 9 s per process, on average)", "11,100"),
+        ("acquire and release pairs", "16,700"),
+        ("together", "27,800"),
+    ];
+    let row = |(at, (load, rate)): (usize, (&str, &str))| {
+        let [redis, postgres] = [redis[at], postgres[at]].map(|cores| format!("{cores:.1}"));
+        vec![load.to_owned(), rate.to_owned(), redis, postgres]
+    };
+    let lines: Vec<Row> = loads.into_iter().enumerate().map(row).collect();
+    let table = markdown(&["load", "per second", "Redis cores", "PostgreSQL cores"], &lines);
+    Some(format!("{table}\nEach of the 16 Redis servers uses {:.1} of a core.\n", redis[2] / 16.0))
 }

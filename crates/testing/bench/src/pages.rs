@@ -10,8 +10,8 @@ use crate::tables;
 
 const INTRODUCTION: &str = "\
 [Performance](README.md) explains the figures, and has the command that writes this page. A *pair*
-is a lock and its release. Each figure is the median of several rounds, and `≈` marks a ratio whose
-interquartile range is larger than its distance from 1.
+is a lock and its release. Rates and their ratios are medians of several rounds, and `≈` marks a
+ratio whose interquartile range is larger than its distance from 1.
 ";
 
 /// A relative `folder` is resolved from the repository root. Tables without a sheet are left
@@ -40,6 +40,9 @@ pub(crate) fn write(folder: &str, sheets: &[Sheet]) {
         replace(&folder.join("README.md"), &format!("{origin}\n\n{first_table}"));
         let headline = overview::headline(&figures);
         replace(&root().join("README.md"), &format!("{origin}\n\n{headline}"));
+        if let Some(load) = overview::fleet_load(&figures) {
+            replace(&root().join("docs/large-fleets.md"), &load);
+        }
     }
 }
 

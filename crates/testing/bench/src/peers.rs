@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use futures::future::try_join_all;
 use redis::AsyncConnectionConfig;
 use redis::aio::MultiplexedConnection;
@@ -9,6 +10,7 @@ use rslock::LockManager;
 use tokio_postgres::{NoTls, Statement};
 
 use crate::callers::new_key;
+use crate::http::Connection;
 use crate::turn::Caller;
 
 const TTL: Duration = Duration::from_secs(30);
@@ -89,5 +91,32 @@ impl Caller for Advisory {
         for statement in &self.statements {
             assert_eq!(self.client.execute(statement, &[]).await.unwrap(), 1);
         }
+    }
+}
+
+/// etcd's lock API over HTTP, on a new key each time. A caller reuses one lease for all its locks,
+/// so a pair takes two requests.
+pub(crate) struct EtcdLock {
+    connection: Connection,
+    /// The lease's id, as JSON.
+    lease: String,
+}
+
+impl EtcdLock {
+    pub(crate) async fn connect(port: u16) -> Self {
+        let mut connection = Connection::open(port, None).await.unwrap();
+        // The lease outlasts the measurement, so etcd does not have to serve renewals.
+        let lease = connection.post("/v3/lease/grant", r#"{"TTL":600}"#).await["ID"].to_string();
+        Self { connection, lease }
+    }
+}
+
+impl Caller for EtcdLock {
+    async fn pair(&mut self) {
+        let name = BASE64_STANDARD.encode(new_key());
+        let body = format!(r#"{{"name":"{name}","lease":{}}}"#, self.lease);
+        let locked = self.connection.post("/v3/lock/lock", &body).await;
+        let body = format!(r#"{{"key":"{}"}}"#, locked["key"].as_str().unwrap());
+        self.connection.post("/v3/lock/unlock", &body).await;
     }
 }

@@ -3,8 +3,8 @@
 use std::any::Any;
 
 use leasehold_testbed::{
-    Etcd, Kubernetes, Mongodb, Mysql, MysqlOptions, Postgres, PostgresOptions, Redis, RedisQuorum,
-    SeaweedFs, ZooKeeper,
+    Etcd, Kubernetes, Mongodb, Mysql, MysqlOptions, Postgres, PostgresOptions, Redis, RedisOptions,
+    RedisQuorum, SeaweedFs, ZooKeeper,
 };
 
 pub(crate) struct Subject {
@@ -18,6 +18,11 @@ pub(crate) struct Subject {
 impl Subject {
     fn of<S: Any>(name: &'static str, server: S, url: impl Fn(&S) -> String) -> Self {
         Self { name, url: url(&server), _server: Box::new(server) }
+    }
+
+    /// For Redis, starts a second server with the append-only file that idempotency keys need.
+    pub(crate) fn twin_with_persistence(&self) -> Option<Self> {
+        (self.name == "Redis").then(|| Self::of(self.name, Redis::start(), Redis::url))
     }
 
     /// Starts a second server whose disk flushes take 2 ms. The other stores do not flush.
@@ -36,7 +41,7 @@ type Start = fn() -> Subject;
 pub(crate) const ALL: [(&str, Start); 11] = [
     ("memory", || Subject::of("memory", (), |()| "memory:".to_owned())),
     ("sqlite", sqlite),
-    ("redis", || Subject::of("Redis", Redis::start(), Redis::url)),
+    ("redis", || Subject::of("Redis", redis_options().start(), Redis::url)),
     ("redlock", redlock),
     ("postgres", || postgres(Postgres::options())),
     ("etcd", etcd),
@@ -66,8 +71,13 @@ fn sqlite() -> Subject {
     Subject::of("SQLite", folder, |it| format!("sqlite:{}", it.path().join("ours.db").display()))
 }
 
+/// Test servers have an append-only file. Redis has none by default, and locks do not need one.
+pub(crate) fn redis_options() -> RedisOptions {
+    Redis::options().config("appendonly", "no")
+}
+
 fn redlock() -> Subject {
-    Subject::of("Redlock, 5 servers", Redis::options().start_quorum(5), RedisQuorum::url)
+    Subject::of("Redlock, 5 servers", redis_options().start_quorum(5), RedisQuorum::url)
 }
 
 /// Test servers are configured to be small, so restore the default sizes here and for PostgreSQL.

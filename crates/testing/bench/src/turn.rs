@@ -24,6 +24,11 @@ pub(crate) struct Turn {
 impl Turn {
     /// Runs each caller in its own task, like the requests in a service.
     pub(crate) async fn of<C: Caller>(callers: &mut Vec<C>, lasts: Duration) -> Self {
+        Self::counted(callers, lasts).await.0
+    }
+
+    /// Like [`Self::of`], but also returns the number of pairs.
+    pub(crate) async fn counted<C: Caller>(callers: &mut Vec<C>, lasts: Duration) -> (Self, usize) {
         let (began, mut tasks) = (Instant::now(), JoinSet::new());
         for mut caller in callers.drain(..) {
             tasks.spawn(async move {
@@ -37,9 +42,9 @@ impl Turn {
             callers.push(caller);
             all.extend(took);
         }
-        let rate = figure(all.len()) / seconds;
+        let pairs = all.len();
         let [median, p99] = percentiles(all);
-        Self { rate, median, p99 }
+        (Self { rate: figure(pairs) / seconds, median, p99 }, pairs)
     }
 
     /// Parses a worker's output line, whose latencies are in microseconds.

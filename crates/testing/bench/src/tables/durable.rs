@@ -11,7 +11,8 @@ pub(crate) const TABLE: Table = Table {
     title: "Durable holds and idempotency keys",
     about: "The callers are in one process, and each key is new. For an id, a pair is its lock and \
             the record of its result. PostgreSQL and MySQL flush their commits to the disk, \
-            except for default holds. Each turn of default holds follows a turn of durable ones.",
+            except for default holds. Each turn of default holds follows a turn of durable ones. \
+            Redis has an append-only file.",
     columns: &[
         "load",
         "from",
@@ -30,6 +31,8 @@ pub(crate) const TABLE: Table = Table {
     measure: |sheet, subject, effort| Box::pin(measure(sheet, subject, effort)),
 };
 
+/// The competitor of default holds, which is leasehold itself.
+pub(crate) const DURABLE_HOLDS: &str = "durable holds";
 const SLOW_DISK: &str = "loopback, and a flush of 2 ms";
 
 struct Load {
@@ -71,7 +74,7 @@ const LOADS: [Load; 5] = [
         work: "default holds",
         language: Language::Python("unflushed"),
         from: "Python's asyncio",
-        peer: "durable holds",
+        peer: DURABLE_HOLDS,
         callers: &[64],
     },
     Load {
@@ -85,6 +88,8 @@ const LOADS: [Load; 5] = [
 ];
 
 async fn measure(sheet: &mut Sheet, subject: &Subject, effort: Effort) {
+    let persistent = subject.twin_with_persistence();
+    let subject = persistent.as_ref().unwrap_or(subject);
     let (far, slow) = (Delay::before(&subject.url), subject.twin_with_slow_disk());
     let mut setups = vec![(LOOPBACK, &subject.url), (DELAYED_NETWORK, &far.url)];
     setups.extend(slow.as_ref().map(|slow| (SLOW_DISK, &slow.url)));

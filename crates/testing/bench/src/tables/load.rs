@@ -28,11 +28,14 @@ pub(crate) const TABLE: Table = Table {
     measure: |sheet, subject, effort| Box::pin(measure(sheet, subject, effort)),
 };
 
+/// The summaries omit this version of Node, unless it has the worst result.
+pub(crate) const OLD_NODE: &str = "Node 20";
+
 /// Each language with its name, its competitor and the number of JIT warm-up turns.
 const LANGUAGES: [(Language, &str, &str, u32); 6] = [
     (Language::Rust, "Rust", "pipelined raw commands", 1),
     (Language::Go, "Go", "redsync", 1),
-    (Language::Node(20), "Node 20", "node-redlock", 3),
+    (Language::Node(20), OLD_NODE, "node-redlock", 3),
     (Language::Node(24), "Node 24", "node-redlock", 3),
     (Language::Java, "Java", "Redisson", 15),
     (Language::Python("locks"), "Python's asyncio", "redis-py", 1),

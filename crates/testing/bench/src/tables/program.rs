@@ -4,7 +4,7 @@ use tokio::process::Command;
 
 use crate::built::Installed;
 use crate::effort::Effort;
-use crate::gateway::Gateway;
+use crate::gateway::{Gateway, Requests};
 use crate::subject::{CONTENTION_STORES, Subject};
 use crate::table::{Row, Table, show};
 use crate::turn::Turn;
@@ -35,9 +35,10 @@ async fn rows(subject: &Subject, effort: Effort) -> Vec<Row> {
     for run in [&["run", "x", "--", "true"][..], &["run", "--no-history", "x", "--", "true"]] {
         row.push(show(Turn::typical_of(vec![leasehold(run)], effort).await.median));
     }
-    let mut gateway = Gateway::start(&subject.url);
+    let gateway = Gateway::start(&subject.url).await;
     for count in [1, 64] {
-        row.push(show(Turn::typical_of(gateway.callers(count).await, effort).await.rate));
+        let callers = gateway.callers(count, Requests::Lock).await;
+        row.push(show(Turn::typical_of(callers, effort).await.rate));
     }
     vec![row]
 }

@@ -1,11 +1,11 @@
 //! Measures the server CPU time that one client process costs, for `docs/large-fleets.md`.
 
-use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use leasehold::store::{Claim, ClaimId, Enter, Place, Renewed, Terms};
 use leasehold::{Client, Key, Note};
 
+use crate::cpu;
 use crate::effort::Effort;
 use crate::subject::{SERVER_STORES, Subject};
 use crate::table::{Row, Table, show};
@@ -14,14 +14,15 @@ pub(crate) const TABLE: Table = Table {
     name: "server-time",
     title: "Processor time of the server",
     about: "The client is one process that holds 10 keys.",
-    columns: &["store", "acquire and release a key, ms", "renew all holds, ms"],
+    columns: &["store", PAIR, RENEWAL],
     stores: SERVER_STORES,
     measure: |sheet, subject, effort| Box::pin(sheet.add(subject.name, rows(subject, effort))),
 };
 
+pub(crate) const PAIR: &str = "acquire and release a key, ms";
+pub(crate) const RENEWAL: &str = "renew all holds, ms";
+
 const HELD_KEYS: u8 = 10;
-/// The unit of times in `/proc` (`USER_HZ`).
-const TICK: Duration = Duration::from_millis(10);
 
 async fn rows(subject: &Subject, effort: Effort) -> Vec<Row> {
     let lasts = effort.turn() * 5;
@@ -54,41 +55,14 @@ fn claim(number: u8) -> Claim {
     Claim::exclusive(ClaimId::from_random([number; 16]), key, Note::default())
 }
 
-/// Returns the servers' CPU time per step in milliseconds, measured for long enough that a [`TICK`]
-/// is negligible.
+/// Returns the servers' CPU time per step in milliseconds, measured for long enough that the
+/// clock's resolution is negligible.
 async fn cost(lasts: Duration, step: impl AsyncFn()) -> f64 {
     step().await;
-    let (before, began, mut times) = (servers(), Instant::now(), 0_u32);
+    let (before, began, mut times) = (cpu::of_descendants(), Instant::now(), 0_u32);
     while began.elapsed() < lasts {
         step().await;
         times += 1;
     }
-    servers().saturating_sub(before).as_secs_f64() * 1000.0 / f64::from(times)
-}
-
-/// The total CPU time of this process's descendants.
-fn servers() -> Duration {
-    let mut processes = HashMap::new();
-    for entry in std::fs::read_dir("/proc").unwrap().flatten() {
-        let Ok(stat) = std::fs::read_to_string(entry.path().join("stat")) else { continue };
-        // The process name may contain spaces, and ends at the last parenthesis.
-        let (head, rest) = stat.rsplit_once(") ").unwrap();
-        let pid: u32 = head.split(' ').next().unwrap().parse().unwrap();
-        let fields: Vec<u64> = rest.split(' ').map(|field| field.parse().unwrap_or(0)).collect();
-        // See proc_pid_stat(5): ppid, then utime, stime, cutime and cstime.
-        processes.insert(pid, (fields[1], fields[11..15].iter().sum::<u64>()));
-    }
-    let own = u64::from(std::process::id());
-    let is_below = |mut pid: u64| {
-        while let Some((parent, _)) = u32::try_from(pid).ok().and_then(|pid| processes.get(&pid)) {
-            if *parent == own {
-                return true;
-            }
-            pid = *parent;
-        }
-        false
-    };
-    let below = processes.iter().filter(|(pid, _)| is_below(u64::from(**pid)));
-    let ticks: u64 = below.map(|(_, (_, ticks))| ticks).sum();
-    TICK * u32::try_from(ticks).unwrap()
+    cpu::of_descendants().saturating_sub(before).as_secs_f64() * 1000.0 / f64::from(times)
 }

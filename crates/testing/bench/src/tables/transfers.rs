@@ -1,10 +1,8 @@
 //! Benchmarks transfers between two accounts with each API that can lock both.
 
-use leasehold_testbed::Redis;
-
 use crate::effort::Effort;
 use crate::partner::Partner;
-use crate::subject::Subject;
+use crate::subject::{Subject, redis_options};
 use crate::table::{Row, Sheet, Table, ratio, show};
 use crate::turn::Turn;
 use crate::worker::python;
@@ -40,7 +38,7 @@ const CALLS: [(&str, &str); 4] = [
 ];
 
 async fn measure(sheet: &mut Sheet, subject: &Subject, effort: Effort) {
-    let redis = Redis::start();
+    let redis = redis_options().start();
     for load in LOADS {
         sheet.add(&load[0].to_string(), rows([&subject.url, &redis.url()], load, effort)).await;
     }
