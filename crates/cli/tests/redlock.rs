@@ -32,3 +32,15 @@ fn a_command_runs_under_a_majority_and_not_without_one() {
         assert!(done.stderr.contains(&name), "every vote is told: {done:?}");
     }
 }
+
+#[test]
+fn servers_that_may_evict_are_rejected_with_the_fix() {
+    let options = Redis::options().append_only().config("maxmemory", "1gb");
+    let servers = options.config("maxmemory-policy", "volatile-lru").start_quorum(3);
+    let lab = Lab::patient(servers.url());
+    let done = lab.run(&["run", "k", "--", "echo", "ran"]);
+    assert!(done.code != Some(0) && done.stdout.is_empty(), "{done:?}");
+    assert!(done.stderr.contains("`maxmemory-policy` to `noeviction`"), "{done:?}");
+    let done = lab.run(&["doctor"]);
+    assert!(done.stdout.contains("CONFIG SET maxmemory-policy noeviction"), "{done:?}");
+}

@@ -209,15 +209,11 @@ fn a_disturbance_that_fails_sometimes_passes_a_strict_run() {
 }
 
 #[test]
-fn a_clean_run_warns_once_and_says_what_it_left_out() {
-    let evicting = Redis::options().config("maxmemory", "1gb");
-    let redis = evicting.config("maxmemory-policy", "volatile-lru").start_quorum(3);
+fn a_clean_run_says_what_it_left_out() {
+    let redis = Redis::options().append_only().start_quorum(3);
     let options = ["--faults", "break", "--for", "1s", "--workers", "3"];
     let done = start(&Lab::at(redis.url()), &options).finish_slowly();
     assert_eq!(done.code, Some(0), "{done:?}");
-    // Once for each server that the command has reached, and not for each worker.
-    let warnings = done.stderr.matches("Redis evicts keys").count();
-    assert!((1..=redis.len()).contains(&warnings), "{done:?}");
     assert!(done.stdout.contains("No restart or failover was tested"), "{done:?}");
 }
 

@@ -5,8 +5,6 @@ mod foreign;
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use leasehold_core::Timing;
@@ -102,8 +100,6 @@ pub struct Config {
     /// How long a server that may have lost locks grants no new ones. No TTL may be longer. Without
     /// it, the Redis store has a brief quarantine.
     pub quarantine: Option<Duration>,
-    /// Shared by all servers of a Redlock, so that the warning is logged once.
-    pub(super) warned_of_eviction: Arc<AtomicBool>,
 }
 
 /// The sentinels that report the primary's address.
@@ -308,7 +304,6 @@ impl Config {
             .unwrap_or(false);
         let scheme = url.scheme.to_owned();
         let secure = url.secure;
-        let warned_of_eviction = Arc::default();
         Ok(Self {
             scheme,
             secure,
@@ -321,7 +316,6 @@ impl Config {
             accepts_loss,
             shares_keys,
             quarantine,
-            warned_of_eviction,
         })
     }
 

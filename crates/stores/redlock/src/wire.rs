@@ -234,6 +234,7 @@ impl Server {
         Tenure { names, arguments }: &Tenure,
         may: impl Fn() -> Result<(), Failure>,
     ) -> Result<ClaimVote, Failure> {
+        live.wire.keeps_votes().await?;
         // Check `may` before each attempt, because the server may process the claim's release
         // between two of them.
         let response = live.wire.run_if(&ACQUIRE, names, arguments, may).await?;

@@ -161,3 +161,29 @@ async fn a_hold_outlasts_a_change_of_the_password_in_its_file() {
     soon(async { while node.try_renew(std::slice::from_ref(&held)).await.is_err() {} }).await;
     assert!(node.extends(&held).await);
 }
+
+#[tokio::test]
+async fn a_server_that_may_evict_does_not_vote() {
+    let servers = quorum(3);
+    let set = |at: usize, limit, policy| {
+        servers[at].cli(&["CONFIG", "SET", "maxmemory", limit]);
+        servers[at].cli(&["CONFIG", "SET", "maxmemory-policy", policy]);
+    };
+    set(0, "1gb", "allkeys-lru");
+    set(1, "0", "allkeys-lru");
+    set(2, "1gb", "noeviction");
+    let url = format!("{}?timeout=30s", servers.url());
+    let held = claim("job");
+    let node = Node::new(&url).await;
+    node.holds(&held).await;
+    assert!(node.extends(&held).await);
+    assert_eq!(servers[0].cli(&["GET", "job"]), "");
+
+    set(1, "1gb", "volatile-lru");
+    let lock = leasehold::Client::open(&url).unwrap().mutex("other").unwrap();
+    let error = soon(lock.lock()).await.unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::Unsupported, "{error}");
+    assert!(format!("{:?}", votes(&error)).contains("`noeviction`"), "{error:?}");
+    set(1, "1gb", "noeviction");
+    soon(lock.lock()).await.unwrap().release().await.unwrap();
+}

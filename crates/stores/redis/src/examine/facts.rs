@@ -269,8 +269,7 @@ impl Facts {
                     "eviction",
                     format!(
                         "When its memory is full, the server evicts keys, including locks \
-                         (maxmemory-policy {shown}). Another client can then acquire an evicted \
-                         lock immediately.{already}"
+                         (maxmemory-policy {shown}), so it does not vote.{already}"
                     ),
                 )
                 .change(noeviction)

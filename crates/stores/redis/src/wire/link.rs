@@ -168,7 +168,7 @@ impl Wire {
         let Use::Shared { channels, has_holds, .. } = purpose else { return Ok(()) };
         let preparing = async {
             if config.is_redlock() {
-                self.warn_of_eviction(config).await;
+                let _ = self.settings(Duration::ZERO).await;
                 return;
             }
             let finding_backlog = async {

@@ -15,15 +15,12 @@ use super::failure::{Failure, FailureExt as _};
 use super::link::Wire;
 use super::live::Live;
 use super::scripts::{self, Script};
-use super::settings::Settings;
+use super::settings::{ANY_AGE, Settings};
 use super::value::decode;
 
 /// How old the server's settings may be when work is confirmed, and when a detached lock is.
 const MAX_AGE_FOR_WORK: Duration = Duration::from_secs(1);
 const MAX_AGE_FOR_LOCKS: Duration = Duration::from_secs(15);
-
-/// The sweeper refreshes the settings, so a plain lock never has to.
-const ANY_AGE: Duration = Duration::from_hours(24 * 366);
 
 /// A request follows this many new lives. More suggest that a pooled connection reaches another
 /// server than the shared one.
@@ -72,6 +69,7 @@ impl Route {
                 .keeps_locks()
                 .and_then(|()| if is_work { settings.keeps_work() } else { Ok(()) })
         };
+        // The sweeper refreshes the settings, so a plain lock never has to.
         let max_age = if is_work { MAX_AGE_FOR_WORK } else { ANY_AGE };
         if admits(self.live.wire.settings(max_age).await?).is_ok() {
             return Ok(());

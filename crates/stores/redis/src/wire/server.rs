@@ -3,7 +3,6 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use ::redis::cmd;
@@ -18,7 +17,7 @@ use super::life::{BRIEF_QUARANTINE, Guard, Life, Quarantine, Seen, key_of, usual
 use super::link::Wire;
 use super::run::call;
 use super::scripts::Source;
-use super::settings::Settings;
+use super::settings::{ANY_AGE, Settings};
 use super::value::{decode, fact};
 
 const LIFE: &str = include_str!("../scripts/server/life.lua");
@@ -242,20 +241,12 @@ impl Wire {
         Ok(settings)
     }
 
-    /// Warns once per store if the server may evict Redlock's keys, which all have a TTL. A failure
-    /// only skips the warning.
-    pub(super) async fn warn_of_eviction(&self, config: &Config) -> Option<()> {
-        if config.warned_of_eviction.load(Ordering::Relaxed) {
-            return None;
+    /// Fails if the server may evict Redlock's votes.
+    pub async fn keeps_votes(&self) -> Result<(), Failure> {
+        if self.settings(ANY_AGE).await?.keeps_votes().is_ok() {
+            return Ok(());
         }
-        let settings = self.settings(Duration::ZERO).await.ok()?;
-        let policy = settings.eviction()?.escape_debug();
-        (!config.warned_of_eviction.swap(true, Ordering::Relaxed)).then(|| {
-            tracing::warn!(
-                store = %config,
-                "Redis evicts keys when its memory is full (maxmemory-policy {policy}), and evicting \
-                 a lock lets two clients hold it. Set maxmemory-policy to noeviction"
-            );
-        })
+        // The settings may have been corrected since.
+        self.settings(Duration::ZERO).await?.keeps_votes()
     }
 }

@@ -1,12 +1,16 @@
 //! The server settings that decide what it may be used for: eviction, replicas and the append-only
 //! file.
 
+use std::time::Duration;
+
 use leasehold_core::Moment;
 use leasehold_store::clock;
 use leasehold_store::error::ErrorKind;
 
 use super::failure::Failure;
 use super::value::fact;
+
+pub(super) const ANY_AGE: Duration = Duration::from_hours(24 * 366);
 
 const OR_ACCEPT_LOSS: &str =
     "or add `?durability=none` to the URL to accept that completed work may run again";
@@ -29,7 +33,7 @@ impl Settings {
     }
 
     /// Returns the eviction policy, unless the server never evicts or does not say.
-    pub(super) fn eviction(&self) -> Option<&str> {
+    fn eviction(&self) -> Option<&str> {
         // A managed service may hide its limit, so only an explicit zero means that there is none.
         let is_limited = fact(&self.info, "maxmemory") != Some("0");
         fact(&self.info, "maxmemory_policy").filter(|policy| *policy != "noeviction" && is_limited)
@@ -48,6 +52,18 @@ impl Settings {
             "the server may evict any key when its memory is full (`maxmemory-policy {}`), so two \
              clients could hold the same lock. Set `maxmemory-policy` to `volatile-lru` or \
              `noeviction`, or use another server",
+            policy.escape_debug()
+        );
+        Err(Failure::new(ErrorKind::Unsupported, detail))
+    }
+
+    /// Fails if the server may evict keys with a TTL, which all of Redlock's keys have.
+    pub(super) fn keeps_votes(&self) -> Result<(), Failure> {
+        let Some(policy) = self.eviction() else { return Ok(()) };
+        let detail = format!(
+            "the server may evict a vote when its memory is full (`maxmemory-policy {}`), so two \
+             clients could hold the same lock. Set `maxmemory-policy` to `noeviction`, or use \
+             another server",
             policy.escape_debug()
         );
         Err(Failure::new(ErrorKind::Unsupported, detail))
