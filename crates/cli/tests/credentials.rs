@@ -182,7 +182,7 @@ async fn a_read_is_retried_when_the_server_closes_its_connection() {
 
 #[test]
 fn ten_rotations_on_redlock() {
-    let servers = Redis::options().start_quorum(3);
+    let servers = Redis::options().append_only().start_quorum(3);
     rotate_redis(&servers.url(), &servers);
 }
 

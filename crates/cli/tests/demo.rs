@@ -61,7 +61,7 @@ fn the_demo_tells_its_story_over_redis() {
 
 #[test]
 fn the_demo_leaves_out_what_a_store_without_records_cannot_play() {
-    let servers = Redis::options().start_quorum(3);
+    let servers = Redis::options().append_only().start_quorum(3);
     tells_the_story(&Lab::patient(servers.url()), &STORY[..OF_THE_LOCK]);
 }
 

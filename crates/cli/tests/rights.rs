@@ -143,6 +143,8 @@ fn the_listed_rights_of_redis_suffice_for_every_verb() {
 #[test]
 fn the_listed_rights_of_redlock_suffice_for_every_verb() {
     let servers = Redis::options().start_quorum(3);
+    // sleep: servers that have just started together abstain, which fails an inspection.
+    std::thread::sleep(std::time::Duration::from_secs(3));
     let page = include_str!("../../stores/redlock/README.md");
     let hosts: Vec<_> = servers.iter().map(|server| loopback(server.port())).collect();
     take_first_lock_at(page, "redis-1,redis-2,redis-3", &hosts.join(","));

@@ -64,6 +64,8 @@ fn redis_needs_four_and_gets_few_hellos_and_no_scripts() {
 #[test]
 fn redlock_needs_four() {
     let servers = Redis::options().start_quorum(3);
+    // sleep: in its first 30 s, a server is also asked whether it syncs every write.
+    std::thread::sleep(Duration::from_secs(32));
     let ports: Vec<_> = servers.iter().map(Redis::port).collect();
     assert_round_trips(4, &ports, |ports| servers.url_on(|index, _| ports[index]));
 }

@@ -152,7 +152,7 @@ async fn a_release_without_an_owner_check_is_detected() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn data_loss_on_a_redlock_majority_is_detected() {
-    let servers = Redis::options().start_quorum(3);
+    let servers = Redis::options().append_only().start_quorum(3);
     let lose = |servers: &[Redis]| forget(&servers[1..]);
     let bench = Forgetful { url: servers.url(), servers, lose, careless: false, isolated: false };
     // Fencing tokens are only unique as long as no server loses its counter.

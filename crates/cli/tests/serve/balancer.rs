@@ -38,7 +38,7 @@ fn redis_keeps_no_channels_of_released_holds() {
 
 #[test]
 fn redlock_keeps_no_channels_of_released_holds() {
-    let servers = Redis::options().start_quorum(3);
+    let servers = Redis::options().append_only().start_quorum(3);
     only_live_holds_are_kept(servers.url(), 20, || servers.iter().map(channels).max().unwrap());
 }
 

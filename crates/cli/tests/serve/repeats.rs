@@ -100,7 +100,7 @@ fn zookeeper_says_that_the_hold_is_the_callers_own() {
 
 #[test]
 fn redlock_says_that_the_hold_is_the_callers_own() {
-    let servers = Redis::options().start_quorum(3);
+    let servers = Redis::options().append_only().start_quorum(3);
     the_hold_is_reported_as_own(&Lab::patient(servers.url()));
 }
 

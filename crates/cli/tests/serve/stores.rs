@@ -67,7 +67,7 @@ fn a_gateway_behind_a_pooler_keeps_to_its_demand() {
 /// It keeps no records, so a leader has no history and a job has no memory.
 #[test]
 fn redlock_has_leaders_and_no_jobs() {
-    let servers = Redis::options().start_quorum(3);
+    let servers = Redis::options().append_only().start_quorum(3);
     let lab = Lab::patient(servers.url());
     let [a, b] = [lab.gateway(&[]), lab.gateway(&[])];
     let leader = a.post("/v1/elections/boss/campaign", &json!({ "note": "one", "ttl_ms": 60_000 }));

@@ -85,7 +85,7 @@ impl Site {
             Store::Redis => {
                 Self::Redis(Redis::options().stock().config("appendonly", "yes").start())
             }
-            Store::Redlock => Self::Redlock(Redis::options().start_quorum(3)),
+            Store::Redlock => Self::Redlock(Redis::options().append_only().start_quorum(3)),
             Store::Postgres => Self::Postgres(Postgres::start()),
             Store::Etcd => Self::Etcd(Etcd::start()),
             Store::ZooKeeper => Self::ZooKeeper(ZooKeeper::start()),

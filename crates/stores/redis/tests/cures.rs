@@ -46,7 +46,7 @@ const WITHOUT_RIGHTS: [&str; 7] = ["ACL", "SETUSER", "app", "reset", "resetchann
 
 #[tokio::test]
 async fn the_rules_in_the_error_are_enough_for_each_url() {
-    let servers = Redis::options().start_quorum(3);
+    let servers = Redis::options().append_only().start_quorum(3);
     let one = servers[0].url_as("app", "pw");
     let quorum = servers.url().replace("://", "://app:pw@");
     let replica = Redis::start();

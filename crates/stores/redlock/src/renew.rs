@@ -252,7 +252,7 @@ mod tests {
     /// a renewal has counted its vote since.
     #[tokio::test]
     async fn a_failed_try_gives_back_no_token_that_was_renewed() {
-        let servers = Redis::options().start_quorum(3);
+        let servers = Redis::options().append_only().start_quorum(3);
         let quorum = Quorum::new(Config::parse(&format!("{}?timeout=1m", servers.url())).unwrap());
         let (server, held) = (&quorum.servers[0], claim(1));
         let failed = first_try(&quorum, &held);

@@ -1,7 +1,7 @@
 //! Decides how long a server abstains from voting because it may have lost votes in a restart.
 //!
-//! The `quarantine` option sets that time explicitly. Otherwise, a server without an append-only
-//! file abstains until it has been running for [`DEFAULT_QUARANTINE`], or only briefly if all servers
+//! The `quarantine` option sets that time explicitly. Otherwise, a server that does not sync every
+//! write abstains until it has been running for [`DEFAULT_QUARANTINE`], or only briefly if all servers
 //! have just started. A restart closes every connection, so each connection reads the uptime only
 //! once.
 
@@ -84,11 +84,15 @@ async fn read_end(live: &Live, all: &[Arc<Connection>]) -> Result<Moment, Failur
     Ok(if left.is_zero() { Moment::ORIGIN } else { clock::now() + left })
 }
 
-/// Returns `None` if the server keeps its votes in a restart, or does not say.
+/// Returns `None` if the server does not say, or if it has just started and cannot have lost votes.
 async fn uptime(live: &Live) -> Result<Option<Duration>, Failure> {
-    let seconds: Option<u64> = decode(live.wire.run(&UPTIME, &[""; 0], &[""; 0]).await?)?;
+    let found: Option<(u64, bool)> = decode(live.wire.run(&UPTIME, &[""; 0], &[""; 0]).await?)?;
+    let Some((seconds, may_sync)) = found else { return Ok(None) };
     // The uptime is a difference of whole seconds, so it may be a second too high.
-    Ok(seconds.map(|seconds| Duration::from_secs(seconds.saturating_sub(1))))
+    let uptime = Duration::from_secs(seconds.saturating_sub(1));
+    // Only a server that has just started is worth another round trip.
+    let is_safe = may_sync && uptime < DEFAULT_QUARANTINE && live.wire.syncs_every_write().await?;
+    Ok((!is_safe).then_some(uptime))
 }
 
 fn left(end: Moment, now: Moment) -> Option<Duration> {

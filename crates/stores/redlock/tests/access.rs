@@ -39,7 +39,7 @@ fn tls_url(servers: &RedisQuorum, file: &Path, of: fn(&Certificates) -> PathBuf)
 
 #[tokio::test]
 async fn only_servers_of_the_named_authorities_are_trusted() {
-    let servers = Redis::options().tls().start_quorum(3);
+    let servers = Redis::options().append_only().tls().start_quorum(3);
     let home = tempfile::tempdir().unwrap();
     let right = tls_url(&servers, &home.path().join("right.pem"), Certificates::ca);
     let wrong = tls_url(&servers, &home.path().join("wrong.pem"), Certificates::wrong_ca);

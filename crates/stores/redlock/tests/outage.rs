@@ -317,7 +317,7 @@ async fn a_minority_that_accepts_and_closes_is_asked_seldom() {
 /// Replicas keep their connections, and these accept writes. Once, their votes counted.
 #[tokio::test]
 async fn servers_that_became_replicas_have_no_vote() {
-    let servers = Redis::options().config("replica-read-only", "no").start_quorum(3);
+    let servers = Redis::options().config("replica-read-only", "no").append_only().start_quorum(3);
     let (node, held) = (Node::new(&format!("{}?timeout=1m", servers.url())).await, claim("job"));
     node.holds_at_all(&held, &servers).await;
     let nowhere = leasehold_testbed::Port::take();

@@ -29,6 +29,28 @@ async fn a_server_without_persistence_abstains_after_a_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn only_a_server_that_syncs_every_write_votes_at_once() {
+    let synced = Redis::options().append_only();
+    for (options, login, is_safe) in [
+        (synced.clone(), "", true),
+        (synced.clone().config("appendfsync", "everysec"), "", false),
+        (synced.clone().config("no-appendfsync-on-rewrite", "yes"), "", false),
+        (synced.user("app", "pass", "~* &* +@all -config"), "app:pass@", false),
+    ] {
+        let servers = options.start_quorum(3);
+        // Nothing shows that all servers started together, so the others get the full quarantine.
+        servers[2].kill();
+        let url = servers.url().replace("://", &format!("://{login}")) + "?timeout=10s";
+        let locked = Client::open(&url).unwrap().mutex("k").unwrap().try_lock().await;
+        assert_eq!(locked.is_ok(), is_safe, "{locked:?}");
+        if let Err(error) = locked {
+            assert!(matches!(votes(&error)[0].1, Vote::Quarantined(_)), "{error:?}");
+        }
+        assert_eq!(servers[0].cli(&["ACL", "LOG"]).trim(), "");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn servers_that_start_together_abstain_only_briefly() {
     let servers = Redis::options().config("appendonly", "no").start_quorum(3);
     let url = format!("{}?timeout=10s", servers.url());

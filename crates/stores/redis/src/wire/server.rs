@@ -18,7 +18,7 @@ use super::link::Wire;
 use super::run::call;
 use super::scripts::Source;
 use super::settings::{ANY_AGE, Settings};
-use super::value::{decode, fact};
+use super::value::{decode, fact, field};
 
 const LIFE: &str = include_str!("../scripts/server/life.lua");
 const SETTINGS: &str = include_str!("../scripts/server/settings.lua");
@@ -239,6 +239,17 @@ impl Wire {
             settings.may_wait = waited.is_some();
         }
         Ok(settings)
+    }
+
+    /// Whether the server confirms that it syncs its append-only file before every response. `INFO`
+    /// does not show this, and scripts cannot run `CONFIG`.
+    pub async fn syncs_every_write(&self) -> Result<bool, Failure> {
+        let found =
+            self.send_optional(cmd("CONFIG").arg("GET").arg("*appendfsync*").take()).await?;
+        Ok(found.is_some_and(|found| {
+            field(&found, "appendfsync").as_deref() == Some("always")
+                && field(&found, "no-appendfsync-on-rewrite").as_deref() != Some("yes")
+        }))
     }
 
     /// Fails if the server may evict Redlock's votes.

@@ -1,10 +1,15 @@
--- Returns the server's uptime in seconds if a restart loses its votes. Returns nil if it has an
--- append-only file, or does not say.
-local function info(section)
-  -- On Redis 7, this check avoids an ACL LOG entry.
-  local can_tell, may = pcall(redis.acl_check_cmd, 'INFO', section)
-  local text = (may or not can_tell) and redis.pcall('INFO', section)
-  return type(text) == 'string' and text or ''
+-- Returns the server's uptime in seconds, and 1 if it has an append-only file whose settings the user
+-- may be able to read. Returns nil if the server does not say.
+
+-- On Redis 7, this check avoids an ACL LOG entry.
+local function may(...)
+  local can_tell, is_allowed = pcall(redis.acl_check_cmd, ...)
+  return is_allowed or not can_tell
 end
-if not string.find(info('persistence'), 'aof_enabled:0', 1, true) then return false end
-return tonumber(string.match(info('server'), 'uptime_in_seconds:(%d+)') or '') or false
+local function info(section, field)
+  local text = may('INFO', section) and redis.pcall('INFO', section)
+  return type(text) == 'string' and tonumber(string.match(text, field .. ':(%d+)') or '')
+end
+local uptime, has_file = info('server', 'uptime_in_seconds'), info('persistence', 'aof_enabled')
+if not (uptime and has_file) then return false end
+return { uptime, may('CONFIG', 'GET', 'appendfsync') and has_file or 0 }
