@@ -47,8 +47,8 @@ pub(crate) enum Replication {
     Strong,
     /// Every region checks a condition against its own copy, and the last writer wins.
     Eventual,
-    /// The named operation was rejected, usually for lack of permission.
-    Unknown(&'static str),
+    /// The table has a stream, and `DescribeGlobalTable` was rejected.
+    MaybeLegacy,
 }
 
 impl Description {

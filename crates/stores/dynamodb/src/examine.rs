@@ -84,13 +84,12 @@ fn replication_finding(replication: Replication) -> Finding {
              could hold the same lock, so leasehold will not take locks here.",
         )
         .change(format!("{USE_SAFE_TABLE}.")),
-        Replication::Unknown(operation) => {
-            let says = format!(
-                "Could not check whether this is a global table, because dynamodb:{operation} was \
-                 rejected. Locks work, but if the table has replicas that are not strongly \
-                 consistent, two clients can hold the same lock."
-            );
-            Finding::unknown(TOPIC, says).change(format!("Allow dynamodb:{operation}."))
-        }
+        Replication::MaybeLegacy => Finding::unknown(
+            TOPIC,
+            "Could not check whether this is a legacy global table, because \
+             dynamodb:DescribeGlobalTable was rejected. Locks work, but if it is one, two clients \
+             can hold the same lock.",
+        )
+        .change("Allow dynamodb:DescribeGlobalTable."),
     }
 }

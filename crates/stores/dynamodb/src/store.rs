@@ -73,7 +73,7 @@ impl Table {
     }
 
     async fn check(&self) -> Result<(), Failure> {
-        // Locks work without the permission to describe the table, and `doctor` reports the gap.
+        // Most tables with a stream are not legacy global tables, and `doctor` reports the doubt.
         if self.wire.replication().await? != Replication::Eventual {
             return Ok(());
         }
@@ -91,8 +91,7 @@ impl Table {
         only_with_claims: bool,
     ) -> Result<Vec<(Item, ServerTime)>, Failure> {
         self.prepare().await?;
-        // Besides returning the server's time, this read fails if the table has the wrong key
-        // schema. A scan would report such a table as empty.
+        // This read only returns the server's time.
         let (_, now) = self.wire.get(PROBE_KEY).await?;
         let needed_at = Duration::from(now).saturating_sub(self.skew).into();
         self.wire.list(Filter { prefix, needed_at, only_with_claims }).await

@@ -28,15 +28,11 @@ async fn a_missing_table_gives_the_command_from_the_readme() {
     let command = &PAGE[PAGE.find("aws dynamodb create-table").unwrap()..];
     let command = command.replace("\\\n", "").lines().next().unwrap().replace("locks", "absent");
     let command = command.split_whitespace().collect::<Vec<_>>().join(" ");
-    for without in [&[][..], &["DescribeTable"]] {
-        relay.enforce_policy(without);
-        let client = client(&relay, "absent");
-        for error in [lock(&client).await.unwrap_err(), client.store().keys("").await.unwrap_err()]
-        {
-            assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
-            assert!(error.to_string().contains("does not exist in eu-west-1"), "{error}");
-            assert!(error.to_string().contains(&command), "{error}\n{command}");
-        }
+    let client = client(&relay, "absent");
+    for error in [lock(&client).await.unwrap_err(), client.store().keys("").await.unwrap_err()] {
+        assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
+        assert!(error.to_string().contains("does not exist in eu-west-1"), "{error}");
+        assert!(error.to_string().contains(&command), "{error}\n{command}");
     }
 }
 
@@ -49,14 +45,11 @@ async fn a_wrong_key_schema_is_explained_before_any_write() {
         ("sort-key", &[("key", "S"), ("version", "S")]),
     ] {
         relay.server().create_table(name, keys);
-        for without in [&[][..], &["DescribeTable"]] {
-            relay.enforce_policy(without);
-            let client = client(&relay, name);
-            let listing = client.store().keys("").await;
-            for error in [lock(&client).await.unwrap_err(), listing.unwrap_err()] {
-                assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
-                assert!(error.to_string().contains("string partition key named `key`"), "{error}");
-            }
+        let client = client(&relay, name);
+        let listing = client.store().keys("").await;
+        for error in [lock(&client).await.unwrap_err(), listing.unwrap_err()] {
+            assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
+            assert!(error.to_string().contains("string partition key named `key`"), "{error}");
         }
     }
     assert!(relay.take_log().iter().all(|(request, _)| request.operation != "PutItem"));
@@ -125,7 +118,7 @@ async fn a_table_with_a_stream_may_be_a_legacy_global_table() {
 }
 
 #[tokio::test]
-async fn only_a_denial_skips_the_check_for_replicas() {
+async fn no_failure_skips_the_check_for_replicas() {
     let relay = Relay::start().await;
     let faults =
         [throttling(), error(500, "InternalServerError", ""), Fault::Reply(200, "{}".into())];
@@ -135,16 +128,15 @@ async fn only_a_denial_skips_the_check_for_replicas() {
         assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
     }
     relay.enforce_policy(&["DescribeTable"]);
-    lock(&relay.client()).await.unwrap();
-    let found = findings(&relay, "global-table").await;
-    assert!(matches!(&found[..], [(Severity::Unknown, says)] if says.contains("Could not check")));
+    assert_eq!(lock(&relay.client()).await.unwrap_err().kind(), ErrorKind::Denied);
+    assert!(relay.take_log().iter().all(|(request, _)| request.operation != "PutItem"));
 }
 
 #[tokio::test]
 async fn a_missing_permission_gives_the_policy_from_the_readme() {
     let relay = Relay::start().await;
     let documented = policy().to_string().replace("123456789012", "*");
-    for without in [&["GetItem"], &["PutItem"], &["Scan"]] {
+    for without in [&["GetItem"], &["PutItem"], &["Scan"], &["DescribeTable"]] {
         relay.enforce_policy(without);
         let client = relay.client();
         let error = lock(&client).await.and(client.store().keys("").await).unwrap_err();

@@ -15,7 +15,7 @@ const THROTTLING_CODES: [&str; 4] = [
     "LimitExceededException",
 ];
 
-pub(super) fn is_access_denied(answer: &Answer) -> bool {
+fn is_access_denied(answer: &Answer) -> bool {
     matches!(answer.status, 400 | 403) && answer.code.starts_with("AccessDenied")
 }
 
@@ -64,10 +64,6 @@ pub(super) fn from_response(
                 policy(table, region)
             );
             answer.failure(ErrorKind::Denied, &advice)
-        }
-        // The key is the only part of this request that depends on the table.
-        (_, "ValidationException") if operation == "GetItem" => {
-            answer.failure(ErrorKind::Invalid, &wrong_key_schema(table, region))
         }
         (400.., code) if !code.is_empty() => {
             let advice = format!(

@@ -82,19 +82,14 @@ impl Wire {
         Self { table, client: AwsClient::new("dynamodb", access, timeout, variables) }
     }
 
-    /// Fails if the table is missing or has the wrong key schema.
+    /// Fails if the table is missing, has the wrong key schema, or may not be described.
     pub(crate) async fn replication(&self) -> Result<Replication, Failure> {
         #[derive(Deserialize)]
         #[serde(rename_all = "PascalCase")]
         struct Output {
             table: Description,
         }
-        let (body, answer) = self.send_read("DescribeTable", json!({})).await?;
-        if failure::is_access_denied(&answer) {
-            return Ok(Replication::Unknown("DescribeTable"));
-        }
-        let (Output { table }, _) =
-            self.parse("DescribeTable", &body, &answer).map_err(without_effect)?;
+        let (Output { table }, _) = self.read("DescribeTable", json!({})).await?;
         if !table.has_expected_key() {
             let advice = failure::wrong_key_schema(&self.table, &self.client.region()?);
             return Err(Failure::new(ErrorKind::Invalid, advice));
@@ -118,7 +113,7 @@ impl Wire {
             }
             Err(failure) if failure.kind == ErrorKind::Unavailable => Err(without_effect(failure)),
             // The operation is denied, or does not exist in this region.
-            Err(_) => Ok(Replication::Unknown(OPERATION)),
+            Err(_) => Ok(Replication::MaybeLegacy),
         }
     }
 
