@@ -1,5 +1,5 @@
 //! How the region and the endpoint are chosen. A table in another region has separate locks, so
-//! these results must never change between releases. No test here sends a request.
+//! no release may choose another region for a row. No test here sends a request.
 
 use std::fs;
 use std::time::Duration;
@@ -11,26 +11,26 @@ use leasehold_store::url::StoreUrl;
 /// Each row has a URL, variables, the config file, the credentials file, and the expected region
 /// and host or the start of the error. `;;` is a line break, and `~` abbreviates `.amazonaws.com`.
 const CASES: &str = "
-dynamodb://t | | | | us-east-1 dynamodb.us-east-1~
+dynamodb://t | | | | no AWS region
 s3://b | | | | us-east-1 s3.us-east-1~
 dynamodb://t?region=url | AWS_REGION=env | [default];;region=file | | url dynamodb.url~
 dynamodb://t | AWS_REGION=env AWS_DEFAULT_REGION=old | [default];;region=file | | env dynamodb.env~
 dynamodb://t | AWS_REGION= AWS_DEFAULT_REGION=old | [default];;region=file | | old dynamodb.old~
 dynamodb://t | | [default];;region=file | | file dynamodb.file~
 dynamodb://t | | [default];;region=file | [default];;region=keys | keys dynamodb.keys~
-dynamodb://t | | [default];;region=file | [default];;region= | us-east-1 dynamodb.us-east-1~
+dynamodb://t | | [default];;region=file | [default];;region= | no AWS region
 dynamodb://t | | [default];;  REGION = file;;  output = json | | file dynamodb.file~
 dynamodb://t | | [profile default];;region=a;;[default];;region=b | | b dynamodb.b~
 dynamodb://t | | [default];;region = a # comment | | AWS_REGION or the profile's region must
-dynamodb://id:secret@t | | [default];;region=file | | us-east-1 dynamodb.us-east-1~
+dynamodb://id:secret@t | | [default];;region=file | | no AWS region
 dynamodb://id:secret@t | AWS_DEFAULT_REGION=old | | | old dynamodb.old~
 dynamodb://t | AWS_PROFILE=p | [default];;region=a;;[profile p];;region=b | | b dynamodb.b~
 dynamodb://t | AWS_PROFILE=p | [p];;region=b | | b dynamodb.b~
 dynamodb://t | AWS_PROFILE=p | | [profile p];;region=b | b dynamodb.b~
-dynamodb://t | AWS_PROFILE=p | [default];;region=a;;[profile p] | | us-east-1 dynamodb.us-east-1~
+dynamodb://t | AWS_PROFILE=p | [default];;region=a;;[profile p] | | no AWS region
 dynamodb://t | AWS_DEFAULT_PROFILE=p | [default];;region=a;;[profile p];;region=b | | a dynamodb.a~
-dynamodb://t | | [default];;source_profile=p;;[profile p];;region=b | | us-east-1 dynamodb.us-east-1~
-dynamodb://t | | [default];;sso_region=b | | us-east-1 dynamodb.us-east-1~
+dynamodb://t | | [default];;source_profile=p;;[profile p];;region=b | | no AWS region
+dynamodb://t | | [default];;sso_region=b | | no AWS region
 dynamodb://t | | [default];;region=a;;s3 =;;  region=b;;  endpoint_url=h | | a dynamodb.a~
 dynamodb://t | | [default];;s3api =;;  region=b;;endpoint_url=h | | us-east-1 h
 s3://b | | [default];;region=a;;s3 =;;  region=b;;  endpoint_url=h | | b h
@@ -45,14 +45,14 @@ dynamodb://t?endpoint=url | | [default];;services=x | | us-east-1 url
 dynamodb://t?endpoint=dynamodb.host.amazonaws.com | AWS_REGION=env | | | host dynamodb.host~
 dynamodb://t?region=url | AWS_ENDPOINT_URL=dynamodb.host.amazonaws.com | | | url dynamodb.host~
 s3://b?endpoint=a.r2.cloudflarestorage.com | AWS_REGION=env | | | auto a.r2.cloudflarestorage.com
-dynamodb://t | AWS_USE_FIPS_ENDPOINT=True | | | us-east-1 dynamodb-fips.us-east-1~
-dynamodb://t | | [default];;use_fips_endpoint=true | | us-east-1 dynamodb-fips.us-east-1~
-dynamodb://t | AWS_USE_FIPS_ENDPOINT=0 | [default];;use_fips_endpoint=true | | us-east-1 dynamodb.us-east-1~
+dynamodb://t?region=us-east-1 | AWS_USE_FIPS_ENDPOINT=True | | | us-east-1 dynamodb-fips.us-east-1~
+dynamodb://t?region=us-east-1 | | [default];;use_fips_endpoint=true | | us-east-1 dynamodb-fips.us-east-1~
+dynamodb://t?region=us-east-1 | AWS_USE_FIPS_ENDPOINT=0 | [default];;use_fips_endpoint=true | | us-east-1 dynamodb.us-east-1~
 dynamodb://t?region=eu-west-1 | AWS_USE_FIPS_ENDPOINT=true | | | eu-west-1 dynamodb.eu-west-1~
 dynamodb://t?region=us-gov-west-1 | AWS_USE_FIPS_ENDPOINT=true | | | us-gov-west-1 dynamodb.us-gov-west-1~
 dynamodb://t?endpoint=url | AWS_USE_FIPS_ENDPOINT=true | | | us-east-1 url
-dynamodb://t | AWS_USE_DUALSTACK_ENDPOINT=true | | | us-east-1 dynamodb.us-east-1.api.aws
-dynamodb://t | | [default];;s3 =;;  use_dualstack_endpoint=true | | us-east-1 dynamodb.us-east-1~
+dynamodb://t?region=us-east-1 | AWS_USE_DUALSTACK_ENDPOINT=true | | | us-east-1 dynamodb.us-east-1.api.aws
+dynamodb://t?region=us-east-1 | | [default];;s3 =;;  use_dualstack_endpoint=true | | us-east-1 dynamodb.us-east-1~
 s3://b | | [default];;s3 =;;  use_dualstack_endpoint=true | | us-east-1 s3.dualstack.us-east-1~
 s3://b | AWS_USE_FIPS_ENDPOINT=true AWS_USE_DUALSTACK_ENDPOINT=true | | | us-east-1 s3-fips.dualstack.us-east-1~
 dynamodb://t?region=cn-north-1 | | | | cn-north-1 dynamodb.cn-north-1~.cn

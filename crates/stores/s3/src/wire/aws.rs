@@ -44,7 +44,8 @@ impl<'a> Settings<'a> {
         };
         let setting = |names: &[&str], key: &str| variables.get(names).or(profile.get(key));
         let region = setting(&["AWS_REGION", "AWS_DEFAULT_REGION"], "region");
-        let region = access.region.as_deref().or(region).unwrap_or("us-east-1");
+        let configured = access.region.as_deref().or(region);
+        let region = configured.unwrap_or("us-east-1");
         if !endpoint::is_word(region) {
             let detail = "AWS_REGION or the profile's region must be a name such as eu-west-1";
             return Err(Failure::new(ErrorKind::Invalid, detail));
@@ -65,6 +66,12 @@ impl<'a> Settings<'a> {
             is_dual_stack: is_on("use_dualstack_endpoint"),
         };
         let is_custom = named.is_some() || access.endpoint.is_some();
+        // A bucket's name is global, but every region can have its own table with the same name.
+        if configured.is_none() && !is_custom && service != "s3" {
+            let detail = "no AWS region is configured. Add ?region=REGION to the URL, or set \
+                          AWS_REGION";
+            return Err(Failure::new(ErrorKind::Invalid, detail));
+        }
         // S3's FIPS endpoints need the bucket in the host name, where a dot breaks the certificate.
         let has_fips = hosts::has_fips(region) && !bucket.is_some_and(|it| it.contains('.'));
         if variant.is_fips && !has_fips && !is_custom {
