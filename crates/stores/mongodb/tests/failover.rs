@@ -67,6 +67,32 @@ async fn a_silent_primary_is_left_and_confirms_nothing_later() {
     assert!(listed.ok().is_none_or(|listed| listed.len() == 1), "an old list");
 }
 
+#[tokio::test]
+async fn a_member_that_was_started_standalone_grants_nothing() {
+    let server = Mongodb::start();
+    let url = format!("{}?timeout=30s", server.url());
+    // A member keeps this document when it is started without `--replSet`.
+    let configure = |members: &str| {
+        let config = format!(r#"{{"q": {{"_id": "locks"}}, "u": {members}, "upsert": true}}"#);
+        let update = format!(r#"{{"update": "system.replset", "updates": [{config}]}}"#);
+        server.command("local", &update);
+    };
+    configure(r#"{"members": [{"host": "a"}, {"host": "b"}]}"#);
+    let (collection, key) = (Collection::new(&url).unwrap(), Key::new("k").unwrap());
+    let written = collection.swap(&key, None, Value::new("{}", ServerTime(1))).await;
+    for failure in [written.unwrap_err(), collection.read(&key).await.unwrap_err()] {
+        assert!(failure.had_no_effect() && failure.detail.contains("standalone"), "{failure}");
+    }
+    assert!(crate::pair(&url).await.unwrap_err().is_transient());
+    // A URL with several hosts needs no check, because the driver ignores a standalone server.
+    configure(r#"{"members": [{"host": "a"}]}"#);
+    let several = server.url_on(&[server.ports()[0]; 2]).replacen("127.0.0.1", "localhost", 1);
+    crate::pair(&several).await.unwrap_err();
+    // The only member of a set has all of its locks.
+    assert!(collection.read(&key).await.unwrap().stored.is_none());
+    crate::pair(&url).await.unwrap();
+}
+
 /// The page names this TTL. The set has the default settings, so the test takes over a minute.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ttl_of_a_minute_outlives_a_silent_primary() {

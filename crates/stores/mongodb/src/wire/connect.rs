@@ -109,11 +109,28 @@ impl Connection {
         {
             let hello = self.database.run_command(doc! { "hello": 1 }).await?;
             let marks = ["setName", "isreplicaset", "msg"];
-            let is_standalone = !marks.into_iter().any(|mark| hello.contains_key(mark));
-            let known = if is_standalone { &self.is_standalone } else { &self.is_clustered };
-            known.store(true, Ordering::Relaxed);
+            if marks.into_iter().any(|mark| hello.contains_key(mark)) {
+                self.is_clustered.store(true, Ordering::Relaxed);
+            } else {
+                self.accept_standalone().await?;
+            }
         }
         Ok(self.is_standalone.load(Ordering::Relaxed))
+    }
+
+    /// Records that the server is standalone. Fails if it still has the configuration of a replica
+    /// set with other members, which may be granting the same locks.
+    pub(super) async fn accept_standalone(&self) -> Result<(), Error> {
+        let configs = self.database.client().database("local").collection("system.replset");
+        let found: Result<Option<Document>, _> =
+            configs.find_one(doc! { "members.1": { "$exists": true } }).await;
+        match found {
+            Ok(Some(_)) => return Err(Error::custom(failure::DetachedMember)),
+            Err(error) if failure::code(&error).is_none() => return Err(error),
+            // The `readWrite` role cannot read the configuration.
+            Ok(None) | Err(_) => self.is_standalone.store(true, Ordering::Relaxed),
+        }
+        Ok(())
     }
 
     pub(super) fn last_failure(&self) -> Option<Error> {

@@ -24,6 +24,9 @@ const TRANSIENT_ERROR_CODES: [i32; 15] =
 /// The code with which Atlas's shared clusters report all of their own rejections.
 const ATLAS_ERROR: i32 = 8000;
 
+/// The server is a replica set member that was started standalone.
+pub(super) struct DetachedMember;
+
 pub(super) fn code(error: &Error) -> Option<i32> {
     if let Kind::Command(server_error) = &*error.kind { Some(server_error.code) } else { None }
 }
@@ -38,6 +41,11 @@ pub(super) fn classify(
     let unavailable = |detail| Failure::new(ErrorKind::Unavailable, detail);
     let after_sending = |failure: Failure| if writes { failure.outcome_unknown() } else { failure };
     match &*error.kind {
+        _ if error.get_custom::<DetachedMember>().is_some() => unavailable(
+            "the server is a replica set member that was started standalone, so it may lack the \
+             set's locks. List the other members in the URL. If it has left the set for good, \
+             delete the document in local.system.replset",
+        ),
         Kind::ServerSelection { .. } => match last {
             Some(last) => classify(&last, None, false, config),
             None => unavailable(

@@ -68,7 +68,7 @@ impl Wire {
                     Err(error)
                         if is_linearizable && failure::code(&error) == Some(NO_REPLICA_SET) =>
                     {
-                        connection.is_standalone.store(true, Ordering::Relaxed);
+                        connection.accept_standalone().await?;
                     }
                     cursor => return cursor?.try_collect().await,
                 }
@@ -159,23 +159,26 @@ impl Wire {
     where
         F: Future<Output = Result<T, Error>>,
     {
-        let config = &self.config;
+        let (config, mut is_detached) = (&self.config, false);
         let attempt = async {
             let connection = cell.get_or_try_init(|| Connection::new(config, &self.known)).await?;
             let outcome = request(connection.clone()).await;
             outcome.map_err(|error| {
+                is_detached = error.get_custom::<failure::DetachedMember>().is_some();
                 failure::classify(&error, connection.last_failure(), writes, config)
             })
         };
-        let (failure, timed_out) = match timeout(config.timeout, Box::pin(attempt)).await {
+        let outcome = timeout(config.timeout, Box::pin(attempt)).await;
+        let (failure, timed_out) = match outcome {
             Ok(Ok(response)) => return Ok(response),
             Ok(Err(failure)) => (failure, false),
             Err(_) if writes => (config.login.unanswered(config.timeout).outcome_unknown(), true),
             Err(_) => (config.login.unanswered(config.timeout), true),
         };
         // Replace the client, which would keep trying an unresponsive primary for over ten seconds.
-        // A new client also rereads the password and certificate files.
-        if timed_out || failure.kind == ErrorKind::Denied {
+        // A new client also rereads the password and certificate files, and finds the primary once
+        // a standalone member has rejoined its set.
+        if timed_out || is_detached || failure.kind == ErrorKind::Denied {
             let mut current = self.connection.lock();
             if Arc::ptr_eq(&current, cell) {
                 *current = Arc::default();
