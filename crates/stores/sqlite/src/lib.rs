@@ -110,6 +110,9 @@ struct LockFile {
     /// alive. Once the descriptor has been dropped, they see the session as dead.
     lifelines: Mutex<HashMap<SessionId, Weak<Lifeline>>>,
     sole: Mutex<SoleSessions>,
+    /// The sessions in `lifelines` whose lock requests are synced to disk, each with its claim that
+    /// is already waiting there.
+    durable: Mutex<HashMap<SessionId, Option<ClaimId>>>,
     /// Until this time, opening a single-claim session skips the cleanup after dead processes.
     next_sweep_at: Mutex<Moment>,
 }
@@ -124,6 +127,7 @@ impl LockFile {
             watches: PeerWatches::default(),
             lifelines: Mutex::default(),
             sole: Mutex::default(),
+            durable: Mutex::default(),
             next_sweep_at: Mutex::new(Moment::ORIGIN),
         }
     }

@@ -36,6 +36,10 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
 const MAX_INLINE_CLAIMS: usize = 8;
 
+/// A detached hold with a longer TTL is synced to disk. This is the default TTL, so that a gateway's
+/// usual locks do not wait for the disk.
+const MAX_UNSYNCED_TTL: Duration = Duration::from_secs(30);
+
 const ENTER: &str = "request the lock on";
 
 /// The longest that a waiter goes without checking its position, in case a wake-up was lost.
@@ -50,11 +54,16 @@ const fn max_recheck_interval(is_first: bool, is_listening: bool) -> Duration {
     }
 }
 
+/// Whether the session's holders may still be working long after a power failure.
+fn is_durable(terms: &Terms) -> bool {
+    terms.detached && terms.ttl > MAX_UNSYNCED_TTL
+}
+
 impl Sqlite {
     async fn open_as(&self, session: SessionId, terms: &Terms) -> Result<SessionId> {
         let attempt = "open a session";
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
-        let (id, terms) = (session.clone(), terms.clone());
+        let (id, is_durable, terms) = (session.clone(), is_durable(terms), terms.clone());
         let work = move |wire: &mut Wire, now| match wire.ensure_peer() {
             Ok(peer) => {
                 wire.open_session(now, &id, &terms, &peer)?;
@@ -66,6 +75,7 @@ impl Sqlite {
         let opened = self.run(CommandOptions::LONG, attempt, None, work).await?;
         let lifeline = opened.map_err(|failure| failure.during(attempt, self, None))?;
         self.file.lifelines.lock().insert(session.clone(), lifeline);
+        self.file.durable.lock().extend(is_durable.then(|| (session.clone(), None)));
         self.file.mailbox.expect_session(&session);
         Ok(session)
     }
@@ -121,7 +131,11 @@ impl Sqlite {
             Ok(entered.map(|entered| (entered, is_listening, Arc::clone(&wire.directory))))
         };
         self.run(
-            CommandOptions { durability, ..CommandOptions::SHORT },
+            CommandOptions {
+                durability,
+                short: durability != Durability::All,
+                ..CommandOptions::SHORT
+            },
             ENTER,
             Some(&claim.key),
             work,
@@ -132,8 +146,19 @@ impl Sqlite {
     async fn enter_queue(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
         let terms = self.file.sole.lock().begin(session, claim.id);
         let begins = terms.is_some();
-        let durability =
-            if enter == Enter::Try || begins { Durability::Fences } else { Durability::Nothing };
+        // A waiter is synced when it joins the queue, because another process may grant its lock.
+        // If a power failure undoes the grant, the claim still blocks all later ones.
+        let syncs = terms.as_ref().map_or_else(
+            || self.file.durable.lock().get(session).is_some_and(|it| *it != Some(claim.id)),
+            is_durable,
+        );
+        let durability = if syncs {
+            Durability::All
+        } else if enter == Enter::Try || begins {
+            Durability::Fences
+        } else {
+            Durability::Nothing
+        };
         let mut entered = self.request_entry(session, claim, enter, durability, terms).await?;
         if begins && matches!(entered, Ok((Entered { place: Place::Refused(_), .. }, ..))) {
             self.file.sole.lock().ended(session);
@@ -144,6 +169,9 @@ impl Sqlite {
         let (mut entered, is_listening, directory) =
             entered.map_err(|rejection| self.rejection_error(claim, rejection))?;
         if let Place::Waiting(waiting) = &mut entered.place {
+            if syncs && let Some(synced) = self.file.durable.lock().get_mut(session) {
+                *synced = Some(claim.id);
+            }
             let longest = max_recheck_interval(waiting.ahead.rank == Some(0), is_listening);
             waiting.recheck = waiting.recheck.min(longest);
             let mailbox = &self.file.mailbox;
@@ -215,6 +243,7 @@ impl Store for Sqlite {
         )
         .await?;
         self.file.lifelines.lock().remove(session);
+        self.file.durable.lock().remove(session);
         self.file.mailbox.forget_session(session);
         Ok(())
     }
@@ -230,8 +259,11 @@ impl Store for Sqlite {
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
         let (id, requested) = (session.clone(), claims.to_vec());
-        let options =
-            CommandOptions { short: claims.len() <= MAX_INLINE_CLAIMS, ..CommandOptions::SHORT };
+        let options = if self.file.durable.lock().contains_key(session) {
+            CommandOptions::DURABLE
+        } else {
+            CommandOptions { short: claims.len() <= MAX_INLINE_CLAIMS, ..CommandOptions::SHORT }
+        };
         let work = move |wire: &mut Wire, now| wire.enter_all(now, &id, &requested);
         let entered = self.run(options, "request several locks", None, work).await?;
         entered.map_err(|(at, rejection)| self.rejection_error(&claims[at], rejection))

@@ -7,6 +7,7 @@ mod examine;
 mod file;
 mod locking;
 mod names;
+mod power;
 mod processes;
 mod resource;
 mod support;

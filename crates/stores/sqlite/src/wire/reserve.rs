@@ -86,7 +86,12 @@ impl Wire {
         }
         let now = self.now();
         self.expire_dead_peers(now)?;
-        self.run("UPDATE sessions SET expires = ttl WHERE detached AND expires - ttl > ?1", [now])?;
+        // A waiter's lease is shorter than its TTL, and its grant and renewal may have been lost.
+        self.run(
+            "UPDATE sessions SET expires = ttl
+             WHERE detached AND (expires - ttl > ?1 OR expires < ttl)",
+            [now],
+        )?;
         self.run("DELETE FROM sessions WHERE expires <= ?1 OR expires - ttl > ?1", [now])?;
         self.batch("DELETE FROM claims WHERE session NOT IN (SELECT id FROM sessions)")
     }
