@@ -2,8 +2,8 @@
 //!
 //! One row, the *marker*, has the `server_id` of the server that grants the locks and the time at
 //! which it took over. A promoted replica has its source's marker, so the first client to notice
-//! rewrites it, which starts the quarantine. A client can only reach another server through a new
-//! connection, so it reads the marker again whenever it has opened one.
+//! rewrites it, which starts the quarantine. A client reads the marker again whenever it has opened
+//! a connection. Until then, its statements require the `server_id` that it saw.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ const QUARANTINE: Duration = Duration::from_secs(30);
 /// The marker's name. A key cannot contain NUL, and every release's listings skip such a row.
 const NAME: &str = "X'00'";
 
-/// The end of the quarantine, and the number of connections that had been opened when it was read.
+/// The end of the quarantine, and the wire's epoch when it was read.
 #[derive(Default)]
 pub(crate) struct Marker(Mutex<Option<(u64, Moment)>>);
 
@@ -42,15 +42,15 @@ impl Marker {
         wire: &Wire,
         table: impl FnOnce() -> MarkedTable<'a>,
     ) -> Result<Option<Duration>, SqlFailure> {
-        let needed = wire.opened();
+        let needed = wire.epoch();
         let mut known = self.0.lock().await;
         let end = match *known {
-            Some((opened, end)) if opened >= needed => end,
+            Some((epoch, end)) if epoch >= needed => end,
             _ => {
-                let opened = wire.opened();
+                let epoch = wire.epoch();
                 let (left, is_final) = Box::pin(table().read_or_start()).await?;
                 let end = clock::now() + left;
-                *known = is_final.then_some((opened, end));
+                *known = is_final.then_some((epoch, end));
                 end
             }
         };
@@ -73,6 +73,7 @@ impl MarkedTable<'_> {
             rows => rows?,
         };
         let [age, here, marked] = [0, 1, 2].map(|at| String::from_utf8_lossy(&rows[0][at]));
+        wire.pin(here.parse().ok());
         // The age is negative if the clock was set back, which restarts the quarantine.
         if let Ok(age) = age.parse()
             && here == marked

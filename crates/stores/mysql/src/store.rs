@@ -19,7 +19,7 @@ use crate::config::{Config, DEFAULT_DATABASE, DEFAULT_TABLE};
 use crate::failover::{MarkedTable, Marker};
 use crate::settings::Settings;
 use crate::sql::{self, NOW, RowPart, hex, literal};
-use crate::wire::{Rejection, Response, Row, SqlFailure, Wire};
+use crate::wire::{PINNED_SERVER, Rejection, Response, Row, SqlFailure, Wire};
 
 /// The store's properties on a server with default settings.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
@@ -75,10 +75,10 @@ impl Table {
         };
         let (missing_properties, replicates_statements) = Default::default();
         // A proxy may route each statement to a different member.
-        let writable = config.galera_member.as_deref().map_or(WRITABLE.to_owned(), |member| {
-            let member = literal(member);
-            format!("({WRITABLE} AND CAST(@@global.wsrep_node_name AS BINARY) = {member})")
+        let is_member = config.galera_member.as_deref().map_or_else(String::new, |member| {
+            format!(" AND CAST(@@global.wsrep_node_name AS BINARY) = {}", literal(member))
         });
+        let writable = format!("({WRITABLE} AND {PINNED_SERVER}{is_member})");
         let wire = Arc::new(Wire::new(config));
         let [reads, insertions, updates, deletions] =
             [Verb::Select, Verb::Insert, Verb::Update, Verb::Delete]

@@ -53,3 +53,27 @@ async fn only_another_server_starts_a_quarantine() {
         assert!(pair(&server.url()).await.unwrap_err().quarantine().is_some());
     }
 }
+
+/// To a connected client, this looks like a proxy that has switched to another server.
+#[tokio::test]
+async fn a_failover_is_noticed_on_an_open_connection() {
+    for options in both() {
+        let server = options.start();
+        let url = format!("{}?timeout=30s", server.url());
+        let [updates, inserts, holds] = [(); 3].map(|()| client(&url));
+        // The first locks open the connections that the later ones use.
+        for _ in 0..3 {
+            for client in [&inserts, &updates] {
+                client.mutex("old").unwrap().lock().await.unwrap().release().await.unwrap();
+            }
+        }
+        let held = holds.mutex("held").unwrap().lock().await.unwrap();
+        server.sql("SET GLOBAL server_id = 4711");
+        for (client, key) in [(&updates, "old"), (&inserts, "new")] {
+            let error = client.mutex(key).unwrap().try_lock().await.unwrap_err();
+            assert!(error.quarantine().is_some(), "{key}: {error}");
+        }
+        assert_eq!(holds.store().inspect(held.key()).await.unwrap().holders.len(), 1);
+        held.release().await.unwrap();
+    }
+}

@@ -25,6 +25,9 @@ pub(crate) use self::connection::Row;
 pub(crate) use self::failure::{Rejection, SqlFailure};
 use crate::config::Config;
 
+/// A condition that is always true. It is replaced by one that only the pinned server meets.
+pub(crate) const PINNED_SERVER: &str = "@@global.server_id IS NOT NULL";
+
 const MAX_CONNECTIONS: usize = 8;
 
 /// A firewall may have dropped a connection that was idle for longer.
@@ -50,7 +53,9 @@ pub(crate) struct Wire {
     /// Idle connections with their last use, most recent last.
     idle: Mutex<Vec<(Connection, Moment)>>,
     permits: Semaphore,
-    opened: AtomicU64,
+    epoch: AtomicU64,
+    /// The `server_id` that statements require. A new connection clears it.
+    pinned: Mutex<Option<u32>>,
     /// The TLS choice that worked for the last connection. A failure clears it, since the server
     /// may have changed.
     encryption: Mutex<Option<Encryption>>,
@@ -58,13 +63,19 @@ pub(crate) struct Wire {
 
 impl Wire {
     pub(crate) fn new(config: Config) -> Self {
-        let (permits, opened) = (Semaphore::new(MAX_CONNECTIONS), AtomicU64::new(0));
-        Self { config, idle: Mutex::default(), permits, opened, encryption: Mutex::default() }
+        let (idle, epoch, pinned, encryption) = Default::default();
+        Self { config, idle, permits: Semaphore::new(MAX_CONNECTIONS), epoch, pinned, encryption }
     }
 
-    /// The number of connections opened so far. Each may have reached a different server.
-    pub(crate) fn opened(&self) -> u64 {
-        self.opened.load(Ordering::Acquire)
+    /// A number that increases whenever a statement may have reached a different server.
+    pub(crate) fn epoch(&self) -> u64 {
+        self.epoch.load(Ordering::Acquire)
+    }
+
+    /// Makes any other server look read-only, which leads to a new connection and a new epoch. A
+    /// proxy can switch servers without closing its clients' connections.
+    pub(crate) fn pin(&self, server_id: Option<u32>) {
+        *self.pinned.lock() = server_id;
     }
 
     pub(crate) async fn read(&self, sql: &str) -> Result<Vec<Row>, SqlFailure> {
@@ -142,7 +153,10 @@ impl Wire {
         let connect = |account| Box::pin(connect::connect(&self.config, account, first));
         let outcome = self.config.login.log_in(connect).await;
         *self.encryption.lock() = outcome.as_ref().ok().map(|(.., encryption)| *encryption);
-        self.opened.fetch_add(outcome.is_ok().into(), Ordering::AcqRel);
+        if outcome.is_ok() {
+            self.pin(None);
+            self.epoch.fetch_add(1, Ordering::AcqRel);
+        }
         outcome.map(|(connection, account, _)| (connection, account))
     }
 
@@ -155,7 +169,15 @@ impl Wire {
     ) -> Result<Response, SqlFailure> {
         let is_null =
             |rows: &[Row]| rows.first().and_then(|row| row.first()).is_none_or(Vec::is_empty);
-        let outcome = match connection.query(sql).await {
+        let pinned = *self.pinned.lock();
+        let exact =
+            pinned.map(|id| sql.replace(PINNED_SERVER, &format!("@@global.server_id = {id}")));
+        let response = connection.query(exact.as_deref().unwrap_or(sql)).await;
+        if pinned != *self.pinned.lock() {
+            // The statement did not require the server that has been pinned since.
+            self.epoch.fetch_add(1, Ordering::AcqRel);
+        }
+        let outcome = match response {
             Ok(rows) if access == Access::ReadAtPrimary && is_null(&rows) => {
                 Err(failure::read_only(&self.config))
             }
