@@ -342,6 +342,15 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + Any {
         Ok(!knows || !self.head(key, 1).await?.line.waiters.is_empty())
     }
 
+    /// Returns a list for each of `keys`: all its holders, if they are live and leave no unit free.
+    /// A pool skips those keys instead of trying each one.
+    ///
+    /// An empty list is always allowed, and the pool then tries the key. Only implement this if
+    /// one request can read many keys.
+    async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
+        Ok(vec![Vec::new(); keys.len()])
+    }
+
     /// Returns the keys under `prefix` that a leasehold client holds or is waiting for, in byte
     /// order.
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>>;

@@ -491,6 +491,12 @@ impl Store for Chaos {
         self.intercept(Call::Inspect, |store| async move { store.is_awaited(&key).await }).await
     }
 
+    async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
+        let keys = keys.to_vec();
+        self.intercept(Call::Inspect, |store| async move { store.holders_if_full(&keys).await })
+            .await
+    }
+
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         let prefix = prefix.to_owned();
         self.intercept(Call::Keys, |store| async move { store.keys(&prefix).await }).await

@@ -17,6 +17,7 @@ mod locks;
 mod operators;
 mod outside;
 mod overview;
+mod pools;
 mod proxy;
 mod recipes;
 mod repeats;

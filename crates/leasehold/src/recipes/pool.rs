@@ -7,9 +7,11 @@ use std::time::Duration;
 
 use futures::future::{FutureExt as _, join_all, select_all};
 use futures::stream::{FuturesUnordered, StreamExt as _};
+use leasehold_core::ClaimId;
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::guard::Guard;
+use crate::lock::request::Tag;
 use crate::lock::{Attempt, Lock};
 
 const ATTEMPT: &str = "lock a member of a pool";
@@ -19,6 +21,12 @@ const HEDGE_DELAY: Duration = Duration::from_millis(250);
 /// After this long without a response, members on the same shard are tried too, because one node of
 /// a cluster can fail while the others work.
 const TRY_ALL_AFTER: Duration = Duration::from_secs(2);
+/// Checking which members are full costs about as much as trying this many, so a pool first tries
+/// this many, and never checks fewer.
+const MIN_CHECKED: usize = 4;
+/// A check covers this many times the members that came before, so that its cost depends on the
+/// number of busy members rather than on the size of the pool.
+const CHECK_GROWTH: usize = 16;
 
 /// A set of interchangeable locks, such as staging servers or worker IDs. [`Guard::key`] identifies
 /// the one you acquired. See [the guide](crate::guide::pool).
@@ -121,7 +129,19 @@ impl Pool {
         let (mut untried, mut open) = ((0..all.len()).collect::<Vec<_>>(), BTreeSet::new());
         let (mut tries, mut stalled_for) = (FuturesUnordered::new(), Duration::ZERO);
         let (mut rejection, mut first_error) = (None, None);
+        let mut checked = MIN_CHECKED;
         loop {
+            if let Some(&at) = untried.first()
+                && at >= checked
+                && open.is_empty()
+                && first_error.is_none()
+            {
+                checked = at * CHECK_GROWTH;
+                let window = &untried[..untried.partition_point(|it| *it < checked)];
+                let full = Box::pin(self.full_members(window)).await;
+                untried.retain(|it| !full.contains(it));
+                continue;
+            }
             let is_behind =
                 |at: usize| open.iter().any(|it: &usize| share_a_session(&all[at], &all[*it]));
             let next =
@@ -161,6 +181,38 @@ impl Pool {
         let no_response =
             || handle.error(ErrorKind::Unavailable, ATTEMPT, "a member did not respond");
         first_error.map_or_else(|| rejection.ok_or_else(no_response), Err)
+    }
+
+    /// Returns the indexes in `window` of the members that are not worth trying, with one request
+    /// per shard.
+    ///
+    /// This omits members that the client itself holds, because an attempt may wait for their
+    /// release or reuse an idle hold.
+    async fn full_members(&self, window: &[usize]) -> BTreeSet<usize> {
+        let all = &self.members;
+        let mut rest = window.to_vec();
+        rest.retain(|at| !all[*at].handle().holds(all[*at].key()));
+        let mut checks = Vec::new();
+        while let Some(&first) = rest.first() {
+            let (shard, others) =
+                rest.iter().partition(|at| share_a_session(&all[**at], &all[first]));
+            checks.push(self.full_on_shard(shard));
+            rest = others;
+        }
+        join_all(checks).await.into_iter().flatten().collect()
+    }
+
+    /// A failed or slow check finds no full members, so that their attempts report the problem.
+    async fn full_on_shard(&self, indexes: Vec<usize>) -> Vec<usize> {
+        if indexes.len() < MIN_CHECKED {
+            return Vec::new();
+        }
+        let handle = self.members[indexes[0]].handle();
+        let keys: Vec<_> = indexes.iter().map(|at| self.members[*at].key().clone()).collect();
+        let checking = handle.within(HEDGE_DELAY, handle.store().holders_if_full(&keys));
+        let Ok(Some(Ok(holders))) = checking.await else { return Vec::new() };
+        let each = indexes.into_iter().zip(holders);
+        each.filter(|(at, ids)| is_taken(&self.members[*at], ids)).map(|(at, _)| at).collect()
     }
 
     /// Acquires any member, waiting as long as necessary.
@@ -230,6 +282,13 @@ impl Pool {
         let wanted = self.members.iter().map(|member| (&**member.handle(), member.key()));
         Err(handle.wait_timeout_error(wanted, wait, ATTEMPT, "no member was granted"))
     }
+}
+
+/// Whether `member` is full, and none of its `holders` is an earlier copy of the same request, whose
+/// hold an attempt would adopt.
+fn is_taken(member: &Lock, holders: &[ClaimId]) -> bool {
+    let tag = member.tag();
+    !holders.is_empty() && holders.iter().all(|holder| Some(Tag::of(holder)) != tag)
 }
 
 fn share_a_session(one: &Lock, other: &Lock) -> bool {

@@ -226,6 +226,10 @@ impl Store for BackgroundStore {
         self.on_runtime(self.store.is_awaited(key)).await
     }
 
+    async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
+        self.on_runtime(self.store.holders_if_full(keys)).await
+    }
+
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         self.on_runtime(self.store.keys(prefix)).await
     }

@@ -159,6 +159,11 @@ impl Handle {
         self.wait_for_releases(&keys).await;
     }
 
+    /// Whether this client holds `key` or is releasing it.
+    pub(crate) fn holds(&self, key: &Key) -> bool {
+        self.queues.holds(key) || self.shared.abandoned.has(key)
+    }
+
     pub(crate) async fn wait_for_releases(&self, keys: &[Key]) {
         let abandoned = &self.shared.abandoned;
         let keys: Vec<_> = keys.iter().filter(|key| abandoned.has(key)).collect();

@@ -230,6 +230,13 @@ impl Queues {
         if is_certain { tasks.ahead(&self.owner, tasks.queue.waiting()) } else { None }
     }
 
+    /// Whether a local task holds the key, or the client may have an idle hold on it.
+    pub(super) fn holds(&self, key: &Key) -> bool {
+        self.by_key.lock().get(key).is_some_and(|tasks| {
+            tasks.lingering.is_some() || matches!(tasks.status, KeyStatus::HeldLocally(..))
+        })
+    }
+
     pub(super) fn is_releasing(&self, key: &Key) -> bool {
         let by_key = self.by_key.lock();
         let status = by_key.get(key).map(|tasks| &tasks.status);

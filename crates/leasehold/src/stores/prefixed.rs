@@ -227,6 +227,11 @@ impl Store for Prefixed {
         self.rewrite_error(self.store.is_awaited(&self.key(key)?).await)
     }
 
+    async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
+        let keys = keys.iter().map(|key| self.key(key)).collect::<Result<Vec<_>>>()?;
+        self.rewrite_error(self.store.holders_if_full(&keys).await)
+    }
+
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         let own = self.prefix.as_str();
         let keys = self.rewrite_error(self.store.keys(&[own, prefix].concat()).await)?;

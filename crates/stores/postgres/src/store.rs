@@ -458,6 +458,10 @@ impl Store for Postgres {
         self.wire.is_awaited(key).await.map_err(self.failed_on("inspect", key))
     }
 
+    async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
+        self.wire.holders_if_full(keys).await.map_err(self.failed("inspect several keys"))
+    }
+
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         self.wire.keys(prefix).await.map_err(self.failed("list the keys"))
     }

@@ -276,6 +276,18 @@ impl Redis {
         answers::awaited(response.await?)
     }
 
+    /// `chunk` must not be empty, and must be in one slot in a cluster.
+    pub(super) async fn query_full(&self, chunk: &[Key]) -> Result<Vec<Vec<ClaimId>>, Failure> {
+        let mut buffer = ArgBuffer::with_capacity(2 * chunk.len());
+        buffer.add_each(chunk.iter(), Some("meta"));
+        buffer.add_each(chunk.iter(), Some("hold"));
+        let (names, nothing): (_, [&str; 0]) = (buffer.as_strs(), []);
+        let response = self.servers.request(chunk[0].as_str(), async |route| {
+            route.run(&scripts::FULL, &names, &nothing).await
+        });
+        answers::full(response.await?, chunk.len())
+    }
+
     /// Removes a claim by force and notifies its owner. `whom` is `any`, or `waiter` to spare a
     /// holder.
     pub(super) async fn send_revoke(

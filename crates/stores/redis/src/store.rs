@@ -290,6 +290,16 @@ impl Store for Redis {
         self.request_for_key(key, "inspect", || retry_read(|| self.has_waiters(key))).await
     }
 
+    async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
+        for key in keys {
+            keys::admit(key, "inspect", self)?;
+        }
+        let chunks = keys.chunks(self.servers.renew_batch());
+        let queries: Vec<_> = chunks.map(|chunk| self.query_full(chunk)).collect();
+        let holders = stream::iter(queries).buffered(MAX_CONCURRENT_REQUESTS).try_concat().await;
+        holders.map_err(|failure| failure.during("inspect several keys", self, None))
+    }
+
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         self.keys_in_use(Listing::All, prefix).await
     }

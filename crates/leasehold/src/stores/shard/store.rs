@@ -240,6 +240,15 @@ impl Store for Shards {
         self.member(key).agreed().await?.is_awaited(key).await
     }
 
+    async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
+        match keys.first() {
+            Some(first) if keys.iter().all(|key| self.shard_of(key) == self.shard_of(first)) => {
+                self.member(first).agreed().await?.holders_if_full(keys).await
+            }
+            _ => Ok(vec![Vec::new(); keys.len()]),
+        }
+    }
+
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         let listing =
             self.members.iter().map(|shard| async { shard.agreed().await?.keys(prefix).await });

@@ -392,6 +392,22 @@ impl Wire {
         get(&self.query_row(key.as_str(), sql, &[&key.as_str()]).await?, 0)
     }
 
+    /// Takes no locks. A lease that outlasts its TTL does not count, because the server's clock was
+    /// set back and only a claim would shorten it.
+    pub(super) async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>, Failure> {
+        let sql = "SELECT coalesce(pg_catalog.json_object_agg(key, ids), '{}')::pg_catalog.text \
+            FROM (SELECT c.key, pg_catalog.array_agg(c.id) AS ids \
+                FROM leasehold.lines c JOIN leasehold.sessions s ON s.id = c.session \
+                WHERE c.key = ANY($1) AND c.fence IS NOT NULL AND NOT s.dead \
+                    AND s.expires > pg_catalog.clock_timestamp() \
+                    AND s.expires <= pg_catalog.clock_timestamp() + s.ttl \
+                GROUP BY c.key \
+                HAVING pg_catalog.sum(c.units) >= pg_catalog.min(c.key_limit)) AS held";
+        let names: Vec<_> = keys.iter().map(Key::as_str).collect();
+        let Some(first) = names.first() else { return Ok(Vec::new()) };
+        responses::holders_of(&self.query_row(first, sql, &[&names]).await?, &names)
+    }
+
     pub(super) async fn keys(&self, prefix: &str) -> Result<Vec<Key>, Failure> {
         self.list("SELECT key FROM leasehold.keys($1) AS k(key)", prefix).await
     }

@@ -1,6 +1,7 @@
 //! Parses the server's responses. Those about a key's queue are JSON, because building a wide row
 //! costs the server more than the grant itself.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use leasehold_core::table::NoEntry;
@@ -54,6 +55,13 @@ struct Someone {
 
 pub(super) fn read<T: DeserializeOwned>(row: &Row) -> Result<T, Failure> {
     serde_json::from_str(get(row, 0)?).map_err(|_| Failure::invalid_response())
+}
+
+/// Parses an object with the holders of some keys into a list for each of `keys`.
+pub(super) fn holders_of(row: &Row, keys: &[&str]) -> Result<Vec<Vec<ClaimId>>, Failure> {
+    let found: HashMap<String, Vec<String>> = read(row)?;
+    let parse = |key: &&str| found.get(*key).into_iter().flatten().map(|id| uuid(id)).collect();
+    keys.iter().map(parse).collect::<Option<_>>().ok_or_else(Failure::invalid_response)
 }
 
 pub(super) fn written(value: &[u8], version: i64) -> Result<Written, Failure> {

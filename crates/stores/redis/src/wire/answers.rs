@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use ::redis::Value;
 use leasehold_core::{
-    Ahead, Fence, Fences, Left, Line, LineHead, Note, Order, Party, Reading, Taken, Version,
-    Written,
+    Ahead, ClaimId, Fence, Fences, Left, Line, LineHead, Note, Order, Party, Reading, Taken,
+    Version, Written,
 };
 
 use super::super::keys;
@@ -259,6 +259,14 @@ pub(in super::super) fn taken(value: Value, order: &Order) -> Result<(Taken, boo
 
 pub(in super::super) fn awaited(value: Value) -> Result<bool, Failure> {
     decode(value)
+}
+
+/// Parses the holders of each of `count` locks.
+pub(in super::super) fn full(value: Value, count: usize) -> Result<Vec<Vec<ClaimId>>, Failure> {
+    let locks: Vec<Vec<String>> = decode(value)?;
+    let parse = |ids: &Vec<String>| ids.iter().map(|id| ClaimId::from_hex(id)).collect();
+    let holders: Option<Vec<Vec<ClaimId>>> = locks.iter().map(parse).collect();
+    holders.filter(|holders| holders.len() == count).ok_or_else(Failure::strange_answer)
 }
 
 pub(in super::super) fn inspected(value: Value) -> Result<LineHead, Failure> {

@@ -89,7 +89,7 @@ pub static RESERVE: LazyLock<Script> = lock_script!(; "reserve");
 pub static BEAT: LazyLock<Script> = lock_script!("beat"; "beat_contended");
 pub static REVOKE: LazyLock<Script> = lock_script!(; "revoke");
 pub static INSPECT: LazyLock<Script> = lock_script!(; "inspect");
-pub static AWAITED: LazyLock<Script> = script!("awaited");
+pub static AWAITED: LazyLock<Script> = script!("queries/awaited");
 pub static READ: LazyLock<Script> = script!("records/read");
 pub static WRITE: LazyLock<Script> = lock_script!(; "records/record", "records/write");
 pub static SEAL: LazyLock<Script> = lock_script!(; "records/record", "records/seal");
@@ -103,6 +103,7 @@ pub(super) static SWEEP: LazyLock<Script> = lock_script!(; "server/sweep");
 pub(super) static SWEEP_RECORDS: LazyLock<Script> = script!("common", "records/sweep");
 
 // The following scripts are rarely needed, so they are not preloaded.
+pub static FULL: LazyLock<Script> = script!("queries/full");
 pub static LEFT: LazyLock<Script> = script!("common", "records/left");
 pub static SHORTEN: LazyLock<Script> = lock_script!(; "shorten");
 pub static TOMBSTONE: LazyLock<Script> = script!("tombstone");
