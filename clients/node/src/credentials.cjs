@@ -42,7 +42,7 @@ function describe(thrown) {
 }
 
 /**
- * Supplies an engine with credentials until this thread exits, without keeping the process alive.
+ * Supplies an engine with credentials until its store is dropped, without keeping the process alive.
  * @param {import("./transport.js").Calls} calls @param {number} engine @param {Callback} callback
  */
 function serveCredentials(calls, engine, callback) {

@@ -27,24 +27,60 @@ const MAX_WATCH_DELAY = 10;
  * an expiry, only of a forced release.
  */
 const NEAR_DEADLINE = 1_000;
+/** This many engines stay connected without a client, for programs that create one per request. */
+const MAX_IDLE_ENGINES = 4;
 
 /** @type {InstanceType<typeof Calls>} */
 let calls;
+
+/** @typedef {{ name: string, credentials: unknown, engine: number, url: string, clients: number }} Engine */
 /**
  * Clients with the same settings and credentials callback share an engine and its connections.
- * @type {{ name: string, credentials: unknown, engine: number, url: string }[]}
+ * @type {Set<Engine>}
  */
-const engines = [];
+const engines = new Set();
+/** @type {Set<Engine>} The engines whose clients are all closed, oldest first. */
+const idleEngines = new Set();
 
 /** @param {string} need */
 function connect(need) {
   if (calls) return calls;
   calls = new Calls(need);
+  // Calls on holds and streams go to the first engine, so it must be one that is never closed.
+  calls.bridge.open("memory:", undefined, undefined, 0);
   atExit((code, ended) => {
     const runs = ended.flatMap((lease) => (lease instanceof NativeLease ? lease.number : []));
     calls.bridge.finish(runs, code);
   });
   return calls;
+}
+
+/**
+ * @param {string} url @param {unknown[]} settings
+ * @param {import("./transport.js").StoreOptions["credentials"]} credentials @param {string} name
+ * @returns {Engine}
+ */
+function useEngine(url, settings, credentials, name) {
+  let engine = [...engines].find((it) => it.name === name && it.credentials === credentials);
+  if (!engine) {
+    engine = /** @type {Engine} */ ({ ...valueOf(JSON.parse(calls.bridge.open(url, ...settings))), name, credentials, clients: 0 });
+    if (!url.startsWith("memory:")) engines.add(engine); // each `memory:` is a separate store
+    if (credentials) serveCredentials(calls, engine.engine, credentials);
+  }
+  engine.clients += 1;
+  idleEngines.delete(engine);
+  return engine;
+}
+
+/** @param {Engine} engine */
+function leaveEngine(engine) {
+  engine.clients -= 1;
+  if (engine.clients === 0) idleEngines.add(engine);
+  if (idleEngines.size <= MAX_IDLE_ENGINES) return;
+  const [oldest] = idleEngines;
+  idleEngines.delete(oldest);
+  engines.delete(oldest);
+  calls.bridge.close(oldest.engine);
 }
 
 /** A loss watch that has not started yet. See `unordered-list.cjs` for why this is a class. */
@@ -155,7 +191,9 @@ class NativeLease {
 
 /** @implements {Transport} */
 class NativeTransport {
-  #engine;
+  /** @type {Engine | undefined} Unset from `close` until the next call. */
+  #opened;
+  #reopen;
   #lingers;
   #closeCount = 0;
 
@@ -163,23 +201,24 @@ class NativeTransport {
   constructor(url, options) {
     checkStoreOptions(options);
     const { demand, history, linger = 0, responseTimeout, credentials, credentialsCommand, metricKeys } = options;
-    const { bridge } = connect("connecting directly to a store");
+    connect("connecting directly to a store");
     // The engine takes 32-bit values. Each call rejects a linger that is longer than its TTL.
     const times = [linger, responseTimeout].map((it) => it && Math.min(Math.ceil(it), 2 ** 32 - 1));
     const more = { credentials: Boolean(credentials), credentialsCommand, metricKeys, configured: options.configured };
-    const settings = [url, demand, history, ...times, more];
-    // A path may be relative, and each `memory:` is a separate store.
-    const name = JSON.stringify([...settings, url.startsWith("sqlite:") && process.cwd()]);
-    const isShared = !url.startsWith("memory:");
-    const known = engines.find((it) => it.name === name && it.credentials === credentials);
-    const opened = known ?? valueOf(JSON.parse(bridge.open(...settings)));
-    if (!known && isShared) engines.push({ ...opened, name, credentials });
-    if (!known && credentials) serveCredentials(calls, opened.engine, credentials);
-    this.#engine = opened.engine;
+    const settings = [demand, history, ...times, more];
+    // A path may be relative.
+    const name = JSON.stringify([url, ...settings, url.startsWith("sqlite:") && process.cwd()]);
+    const opened = (this.#opened = useEngine(url, settings, credentials, name));
+    this.#reopen = () => useEngine(this.url, settings, credentials, name);
     this.#lingers = linger > 0;
     /** @type {string} The URL for other processes. */
     this.url = opened.url;
-    this.name = isShared ? this.url : String(opened.engine);
+    this.name = engines.has(opened) ? this.url : String(opened.engine);
+  }
+
+  /** @returns {number} */
+  get #engine() {
+    return (this.#opened ??= this.#reopen()).engine;
   }
 
   /** @param {string} op @param {JsonObject} call Modified in place. @param {JsonObject} options */
@@ -336,7 +375,12 @@ class NativeTransport {
   }
 
   async close() {
-    if (this.#lingers) valueOf(await this.#send("release_idle", {}));
+    const released = this.#opened && this.#lingers && (await this.#send("release_idle", {}));
+    if (this.#opened && engines.has(this.#opened)) {
+      leaveEngine(this.#opened);
+      this.#opened = undefined;
+    }
+    if (released) valueOf(released);
   }
 
   /** @param {"locks" | "elections"} kind @param {string} key @param {AbortSignal} [signal] */

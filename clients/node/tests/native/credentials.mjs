@@ -1,12 +1,16 @@
 // Credentials that rotate, with users of the ACL of a real Redis.
 
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
+import fs from "node:fs";
+import os from "node:os";
+import path from "node:path";
+import { after, mock, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 
 import Redis from "ioredis";
 
-import { Client, Denied, Unavailable, Unsupported, current } from "../../leasehold-client.mjs";
+import { Client, Denied, Lost, Unavailable, Unsupported, current } from "../../leasehold-client.mjs";
 import { MODULE, start } from "../programs.mjs";
 
 const { STORE } = process.env;
@@ -57,6 +61,80 @@ test("clients share a login only with the same callback", async () => {
   });
   assert.deepEqual(holds, [undefined]);
   await assert.rejects(open({ credentials: () => ({ ...login, password: "wrong" }) }).acquire("shared"), Denied);
+});
+
+/** Closes enough clients to displace every other idle engine. */
+async function displaceIdleEngines() {
+  for (let count = 0; count < 4; count += 1) await open({ credentials: () => "unused" }).close();
+}
+
+async function untilDisconnected(login) {
+  for (const until = Date.now() + 30_000; await isConnected(login); await sleep(20)) {
+    assert.ok(Date.now() < until, "the connections stay open");
+  }
+}
+
+test("closed clients do not keep their connections", async () => {
+  const login = await newUser("closed");
+  const withPassword = STORE.replace("//", `//${login.user}:${login.password}@`);
+  const clients = [open({ credentials: () => login }), open({ credentials: () => login }), new Client(withPassword)];
+  for (const round of ["first", "reused"]) {
+    for (const client of clients) {
+      await client.withJob("closed", () => {}, { version: `${round}-${clients.indexOf(client)}` });
+      await client.withLock("closed/lock", () => client.take("closed/rate", "100/s"));
+      await Promise.all([client.close(), client.close()]);
+    }
+    await displaceIdleEngines();
+    await untilDisconnected(login);
+  }
+});
+
+test("a client per request reuses its function's login", async () => {
+  const login = await newUser("reused");
+  const credentials = mock.fn(() => login);
+  for (let count = 0; count < 10; count += 1) {
+    const client = open({ credentials });
+    await client.withLock("reused", () => {});
+    await client.close();
+  }
+  const staying = open({ credentials });
+  await open({ credentials }).close();
+  await displaceIdleEngines();
+  await staying.withLock("reused", () => {});
+  assert.equal(credentials.mock.callCount(), 1);
+});
+
+test("what outlasts close still gets credentials", { timeout: 120_000 }, async () => {
+  let login = await newUser("outlasts-0");
+  const [client, other] = [open({ credentials: () => login }), open()];
+  const events = client.events("outlasts")[Symbol.asyncIterator]();
+  await events.next();
+  await client.withLock("outlasts/block", async () => {
+    await client.close();
+    await displaceIdleEngines();
+    assert.equal(await other.isLocked("outlasts/block"), true);
+  }).catch((error) => assert.ok(error instanceof Lost, error));
+  assert.equal(await other.isLocked("outlasts/block"), false);
+  login = await newUser("outlasts-1");
+  await admin.acl("DELUSER", "outlasts-0");
+  await other.withLock("outlasts", async ({ fence }) => {
+    while (!JSON.stringify((await events.next()).value).includes(String(fence)));
+  });
+  assert.ok(await isConnected(login));
+  await events.return();
+  await untilDisconnected(login);
+});
+
+test("a reused client reopens the same SQLite store", async (t) => {
+  const [start, folder] = [process.cwd(), fs.mkdtempSync(path.join(os.tmpdir(), "reopen-"))];
+  t.after(() => fs.rmSync(folder, { recursive: true }));
+  process.chdir(folder);
+  const client = new Client("sqlite:locks.db?prefix=own/");
+  process.chdir(start);
+  await client.migrate("reopened", "1", () => {});
+  await client.close();
+  await displaceIdleEngines();
+  await client.migrate("reopened", "1", () => assert.fail("the migration ran again"));
 });
 
 test("a command gives the login, also to a copy", async () => {
