@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
@@ -58,7 +59,15 @@ class AsyncTest {
                 pending -> pending.orTimeout(1, MILLISECONDS),
                 pending -> pending.completeOnTimeout(null, 1, MILLISECONDS),
                 pending -> pending.thenApply(Hold::fence).thenAccept(Long::signum).orTimeout(1, MILLISECONDS),
-                pending -> pending.copy().cancel(true));
+                pending -> pending.copy().cancel(true),
+                pending -> {
+                    assertThrows(TimeoutException.class, () -> pending.get(1, MILLISECONDS));
+                    assertThrows(CancellationException.class, () -> pending.get(1, MILLISECONDS));
+                },
+                pending -> {
+                    Thread.currentThread().interrupt();
+                    assertThrows(InterruptedException.class, pending::get);
+                });
         long number = 0;
         for (Consumer<Pending<Hold>> way : ways) {
             way.accept(child.client().acquireAsync("k"));
@@ -90,6 +99,32 @@ class AsyncTest {
         assertTrue(hold.isHeld());
         queue.remove().run();
         assertFalse(client.inspect("k").isLocked());
+    }
+
+    @Test
+    void aTimedOutGetKeepsTheWaitForAStage() throws Exception {
+        CompletableFuture<String> grant = new CompletableFuture<>();
+        Pending<String> pending = Pending.of(grant, () -> { }, value -> { });
+        CompletableFuture<Integer> stage = pending.thenApply(String::length);
+        assertThrows(TimeoutException.class, () -> pending.get(1, MILLISECONDS));
+        assertThrows(TimeoutException.class, () -> stage.get(1, MILLISECONDS));
+        grant.complete("late");
+        assertEquals(4, Site.await(stage));
+    }
+
+    @Test
+    void aGetAroundTheGrantReturnsOrReleasesIt() throws Exception {
+        for (int i = 0; i < 500; i++) {
+            CompletableFuture<String> grant = new CompletableFuture<>();
+            CompletableFuture<String> owner = new CompletableFuture<>();
+            Pending<String> pending = Pending.of(grant, () -> { }, owner::complete);
+            grant.completeAsync(() -> "hold");
+            try {
+                assertTrue(owner.complete(pending.get(i % 100, MICROSECONDS)));
+            } catch (TimeoutException e) {
+                assertEquals("hold", Site.await(owner));
+            }
+        }
     }
 
     @Test

@@ -103,7 +103,7 @@ class BlocksTest {
         }) == future && Thread.interrupted());
         Site.await(begun);
         Pending<Hold> next = client.acquireAsync("k");
-        assertThrows(TimeoutException.class, () -> next.get(1, TimeUnit.SECONDS));
+        assertThrows(TimeoutException.class, () -> next.copy().get(1, TimeUnit.SECONDS));
         task.run();
         assertTrue(block.end());
         assertTrue(Site.await(next).release());

@@ -1,9 +1,13 @@
 package leasehold.concurrent;
 
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -25,9 +29,12 @@ import java.util.function.Function;
  * was granted first, a function passed to {@code thenApply}, {@code thenAccept}, {@code thenRun}, {@code thenCompose},
  * {@code handle} or {@code whenComplete} still runs, and can release it.
  *
+ * <p>A {@code get} that times out or is interrupted cancels this future, unless a stage or another thread is still
+ * waiting for the lock. On a dependent stage it cancels nothing, because that stage's work is still expected to run.
+ *
  * <p>Cancelling a completed future releases nothing, because work may already be running under the lock. You must call
- * {@link #close} if you can give up without knowing whether the lock was granted. That applies to {@code get} with a
- * timeout, {@code anyOf}, Kotlin's {@code await}, and a timeout on a later stage that only passes the lock on.
+ * {@link #close} if you can give up without knowing whether the lock was granted. That applies to {@code anyOf},
+ * Kotlin's {@code await}, and a timeout on a later stage that only passes the lock on.
  *
  * @param <T> the type of the granted lock
  */
@@ -36,10 +43,13 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
     private final Runnable stop;
     /** Releases the lock, either now or when it is granted. */
     private final Runnable releaseGrant;
+    /** Whether this is a dependent stage, as opposed to the future of the lock itself. */
+    private final boolean isDependent;
 
-    private Pending(Runnable stop, Runnable releaseGrant) {
+    private Pending(Runnable stop, Runnable releaseGrant, boolean isDependent) {
         this.stop = stop;
         this.releaseGrant = releaseGrant;
+        this.isDependent = isDependent;
     }
 
     /**
@@ -51,7 +61,7 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
      */
     public static <T> Pending<T> of(CompletionStage<T> grant, Runnable stop, Consumer<? super T> release) {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
-        Pending<T> pending = new Pending<>(() -> stopped.complete(null), () -> grant.thenAccept(release));
+        Pending<T> pending = new Pending<>(() -> stopped.complete(null), () -> grant.thenAccept(release), false);
         stopped.thenRun(() -> {
             pending.cancelOnlyThis();
             stop.run();
@@ -76,6 +86,29 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
     }
 
     @Override
+    public T get() throws InterruptedException, ExecutionException {
+        try {
+            return super.get();
+        } catch (InterruptedException e) {
+            return afterInterrupt(e);
+        }
+    }
+
+    @Override
+    public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+        try {
+            return super.get(timeout, unit);
+        } catch (InterruptedException e) {
+            return afterInterrupt(e);
+        } catch (TimeoutException e) {
+            if (giveUp()) {
+                throw e;
+            }
+            return super.get();
+        }
+    }
+
+    @Override
     public boolean cancel(boolean mayInterruptIfRunning) {
         return thenStop(super.cancel(mayInterruptIfRunning));
     }
@@ -92,7 +125,7 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        return new Pending<>(stop, releaseGrant);
+        return new Pending<>(stop, releaseGrant, true);
     }
 
     @Override
@@ -192,9 +225,26 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
      * stage that is already complete, which would leave the lock unreleased.
      */
     private <U> CompletableFuture<U> shield(CompletableFuture<U> stage) {
-        Pending<U> copy = new Pending<>(stop, releaseGrant);
+        Pending<U> copy = new Pending<>(stop, releaseGrant, true);
         ((Pending<U>) stage).relayTo(copy);
         return copy;
+    }
+
+    private T afterInterrupt(InterruptedException interrupt) throws InterruptedException, ExecutionException {
+        if (giveUp()) {
+            throw interrupt;
+        }
+        Thread.currentThread().interrupt();
+        return super.get(); // a completed future ignores the interrupt
+    }
+
+    /** Stops the wait if nobody else would receive the lock. Returns false if this future completed first. */
+    private boolean giveUp() {
+        if (isDependent || getNumberOfDependents() > 0) {
+            return true;
+        }
+        return completeExceptionally(new CancellationException("the wait for the lock stopped because get() timed out"
+                + " or was interrupted. Request the lock again, or poll with isDone()."));
     }
 
     private void relayTo(Pending<T> copy) {
