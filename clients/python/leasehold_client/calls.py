@@ -44,6 +44,7 @@ from .transactions.ambient import (
     kept_locks,
     reject_old_snapshot,
     wait_in_seconds,
+    watch_django,
 )
 from .transactions.tasks import TaskTurn
 from .transport import MAX_ENCLOSING_HOLDS, LockRequest, RateRequest, Terms, Transport
@@ -150,6 +151,7 @@ class Calls:
                     "`metric_keys` is not supported with a gateway. Use `leasehold serve "
                     "--metric-key`."
                 )
+        watch_django()
         self.transport()
 
     def transport(self) -> Transport:

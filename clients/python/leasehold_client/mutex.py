@@ -19,7 +19,7 @@ from .introspection import cancel_of_call, statement_of, watched
 from .mistakes.options import unknown_attribute
 from .steps import CLOCK_CHECK_INTERVAL, PIECE, Cancel, misses_signals, raise_if
 from .system import now, process_id
-from .transactions.ambient import fenced_watches, kept_locks, wait_in_seconds
+from .transactions.ambient import inherited_watches, kept_locks, wait_in_seconds
 from .transport import Transport
 from .wishes import DEFAULT_WAIT, Duration, in_seconds
 
@@ -72,7 +72,7 @@ class MutexClaim(Claim):
             self.is_over = True
             run(self.held._leave(error))
             # The transaction may take the mutex again before other threads, unless they are in it.
-            if self.held._kept and not fenced_watches():
+            if self.held._kept and not inherited_watches():
                 self.statement = None
                 self.held._kept[0].on_release.append(self.unlock)
             else:

@@ -11,8 +11,10 @@ from django.conf import settings
 from django.db import connections, router
 from django.db.models.signals import pre_migrate
 
+from ..transactions.ambient import watch_django
 from ..transactions.tables import create_transaction_tables
-from .store import OPENED, store_setting
+from .environment import ENVIRONMENT
+from .store import OPENED, checked_store, store_setting
 
 
 class LeaseholdConfig(AppConfig):
@@ -20,8 +22,10 @@ class LeaseholdConfig(AppConfig):
     label = "leasehold"
 
     def ready(self) -> None:
+        ENVIRONMENT.record_startup()
+        watch_django()
         pre_migrate.connect(create_without_migrations, sender=self)
-        if (store := store_setting()) in connections:
+        if (store := checked_store("LEASEHOLD_TEST_STORE", store_setting())) in connections:
             # PostgreSQL cannot drop or clone a database with open connections, and Django sends no
             # signal before it tries.
             creation = connections[store].creation

@@ -12,6 +12,7 @@ from django.db import DEFAULT_DB_ALIAS, connections
 
 from ..calls import Calls
 from ..client import Client
+from .environment import ENVIRONMENT, is_test_database
 
 #: These OPTIONS only apply to Django's own sessions. The store applies or rejects all others.
 SESSION_OPTIONS = {
@@ -19,6 +20,8 @@ SESSION_OPTIONS = {
     *("prepare_threshold", "server_side_binding", "autocommit", "charset", "collation", "conv"),
     *("init_command", "local_infile", "read_timeout", "sql_mode", "use_unicode", "write_timeout"),
 }
+#: These LEASEHOLD_OPTIONS describe the real store, so tests on the memory store omit them.
+STORE_OPTIONS = {"credentials", "credentials_command", "demand", "tls", "token"}
 #: This process's clients, by URL.
 OPENED: dict[str, Client] = {}
 
@@ -30,13 +33,24 @@ def store_setting() -> str:
             "so its locks would not exclude those of other programs. In settings.py, add "
             'LEASEHOLD_STORE = os.environ["LEASEHOLD_STORE"], or "default" to use that database.'
         )
-    store = getattr(settings, "LEASEHOLD_STORE", DEFAULT_DB_ALIAS)
+    return checked_store("LEASEHOLD_STORE", DEFAULT_DB_ALIAS)
+
+
+def checked_store(setting: str, default: str) -> str:
+    store = getattr(settings, setting, default)
     if not isinstance(store, str) or (store not in connections and ":" not in store):
         raise ImproperlyConfigured(
-            'LEASEHOLD_STORE must be a key of DATABASES, such as "default", or a store or '
+            f'{setting} must be a key of DATABASES, such as "default", or a store or '
             'gateway URL, such as "redis://localhost"'
         )
     return store
+
+
+def store_for_tests(store: str) -> str:
+    """Tests on the real store would block its locks, and mark its jobs and ids as done."""
+    if not ENVIRONMENT.is_overridden("LEASEHOLD_STORE"):
+        store = checked_store("LEASEHOLD_TEST_STORE", store if store in connections else "memory:")
+    return "memory:" if store in connections and not is_test_database(connections[store]) else store
 
 
 def database_url(connection: Any) -> str:
@@ -70,8 +84,11 @@ def database_url(connection: Any) -> str:
 
 
 def open_client(url: str) -> Client:
+    options = getattr(settings, "LEASEHOLD_OPTIONS", {})
+    if url == "memory:" and ENVIRONMENT.is_test() and isinstance(options, dict):
+        options = {name: it for name, it in options.items() if name not in STORE_OPTIONS}
     try:
-        return Client(url, **getattr(settings, "LEASEHOLD_OPTIONS", {}))
+        return Client(url, **options)
     except TypeError as error:
         message = "LEASEHOLD_OPTIONS must be a dict of `Client` options"
         raise ImproperlyConfigured(f"{message}: {error}") from None
@@ -82,7 +99,7 @@ class CallsOfSettings:
     that use decorators have been imported."""
 
     def __getattr__(self, name: str) -> Any:
-        store = store_setting()
+        store = store_for_tests(store_setting()) if ENVIRONMENT.is_test() else store_setting()
         url = database_url(connections[store]) if store in connections else store
         return getattr((OPENED.get(url) or OPENED.setdefault(url, open_client(url)))._calls, name)
 

@@ -4,6 +4,7 @@ otherwise read the data before the commit. That transaction is a fenced one, or 
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import functools
 import sys
 import threading
@@ -29,6 +30,11 @@ FRESH_READS_SQL = (
     "SHOW SESSION VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation') "
     "AND Value <> 'REPEATABLE-READ'"
 )
+#: The Django transactions that began in this context, each with its `DjangoWatch.token`. Code under
+#: `async_to_sync` runs its queries on the caller's connection, but can only find it this way.
+#: Asking that thread with `sync_to_async` could deadlock, because it may be waiting for a lock.
+DJANGO_TRANSACTIONS: contextvars.ContextVar[tuple[tuple[DjangoWatch, object], ...]]
+DJANGO_TRANSACTIONS = contextvars.ContextVar("django_transactions", default=())
 
 
 def django_connections() -> list[Any]:
@@ -41,8 +47,32 @@ def django_connections() -> list[Any]:
     return list(connections.all(initialized_only=True))
 
 
+def watch_django() -> None:
+    """Follows every connection's transactions from now on, if the program uses Django."""
+    if hasattr(sys.modules.get("django.db"), "connections"):
+        from django.db.backends.signals import connection_created
+
+        connection_created.connect(watch_connection)
+        for connection in django_connections():
+            watch_connection(connection)
+
+
+def watch_connection(connection: Any, **_: object) -> None:
+    is_usable = connection.connection is not None and connection in django_connections()
+    if is_usable and watch_of(connection) is None:
+        DjangoWatch(connection)
+
+
 def has_test_cases() -> bool:
     return "django.test" in sys.modules
+
+
+def is_called_by_test_case() -> bool:
+    """Whether `TestCase` is entering its own `atomic` block, too early for `only_in_test_case`."""
+    frame: Any = sys._getframe(1) if has_test_cases() else None
+    while frame and frame.f_globals.get("__name__") in (__name__, "django.db.transaction"):
+        frame = frame.f_back
+    return bool(frame and frame.f_globals.get("__name__") == "django.test.testcases")
 
 
 def in_any_atomic_block(connection: Any) -> bool:
@@ -97,7 +127,7 @@ def in_django_transaction(connection: Any) -> bool:
 def open_transactions() -> list[TransactionWatch]:
     """Returns the transactions that the calling thread or task is in."""
     connections = filter(in_django_transaction, django_connections())
-    return [*fenced_watches(), *[watch_of(it) or DjangoWatch(it) for it in connections]]
+    return [*inherited_watches(), *[watch_of(it) or DjangoWatch(it) for it in connections]]
 
 
 def fenced_watches() -> list[TransactionWatch]:
@@ -105,9 +135,24 @@ def fenced_watches() -> list[TransactionWatch]:
     return [watch for _, it, _ in open_blocks() if (watch := it._watch)]
 
 
+def context_watches() -> list[TransactionWatch]:
+    """Returns the open transactions that began in this context or in one that it inherited."""
+    if not (begun := DJANGO_TRANSACTIONS.get()):
+        return fenced_watches()
+    return [*fenced_watches(), *[it for it, token in begun if it.is_open(token)]]
+
+
+def inherited_watches() -> list[TransactionWatch]:
+    """Like `context_watches`, but without Django's transactions on the caller's own connections."""
+    if not (watches := context_watches()):
+        return watches
+    own = set(map(watch_of, django_connections()))
+    return [it for it in watches if it not in own]
+
+
 def transaction_mutex() -> contextlib.AbstractContextManager[Any]:
     """Guards the kept locks against other threads that inherited the same context."""
-    return watches[0].mutex if (watches := fenced_watches()) else contextlib.nullcontext()
+    return watches[0].mutex if (watches := context_watches()) else contextlib.nullcontext()
 
 
 def reject_old_snapshot(keys: list[str]) -> None:
@@ -257,13 +302,57 @@ class DjangoWatch(TransactionWatch):
     rollback or a close, and `on_commit` is too late to stop the commit after a lost lock. It also
     runs after earlier hooks that may fail or wait for the lock, and never with autocommit off."""
 
+    #: Identifies the transaction, so that a task that outlives it does not join the next one. After
+    #: `set_autocommit(False)`, it covers all transactions until autocommit is on again.
+    token: object = None
+
     def __init__(self, connection: Any) -> None:
         super().__init__()
         self._connection, connection._leasehold_watch = connection, self
-        names = ["commit", "rollback", "close", "savepoint_rollback"]
-        for name in [*names, "savepoint_commit"] if has_test_cases() else names:
+        names = ["set_autocommit", "commit", "rollback", "close"]
+        for name in [*names, "savepoint", "savepoint_commit", "savepoint_rollback"]:
             method = getattr(connection, name)
             setattr(connection, name, functools.partial(getattr(self, f"_{name}"), method))
+        if not (connection.autocommit or only_in_test_case(connection)):
+            self._enter_context()
+
+    def is_open(self, token: object) -> bool:
+        """Runs no query, so any thread may call it."""
+        own = self._connection
+        if token is not self.token or (driver := own.connection) is None:
+            return False
+        dialect = own.vendor.replace("postgresql", "postgres")
+        return bool(own.in_atomic_block or driver_in_transaction(dialect, driver))
+
+    def _enter_context(self) -> None:
+        if self.token is None:
+            self.mutex = outer[0].mutex if (outer := context_watches()) else threading.RLock()
+            self.token, self.turns = object(), []
+        others = [(it, token) for it, token in DJANGO_TRANSACTIONS.get() if token is it.token]
+        DJANGO_TRANSACTIONS.set(tuple(dict([*others, (self, self.token)]).items()))
+
+    def _leave_context(self) -> None:
+        if self.token is not None:
+            self.token, self.turns = None, []
+            begun = DJANGO_TRANSACTIONS.get()
+            DJANGO_TRANSACTIONS.set(tuple([it for it in begun if it[0] is not self]))
+
+    def _set_autocommit(
+        self, set_autocommit: Callable[..., None], autocommit: bool, *more: Any, **options: Any
+    ) -> None:
+        if not self._connection.in_atomic_block and (autocommit or self._connection.autocommit):
+            self._leave_context()  # first, because the call runs the `on_commit` hooks
+        set_autocommit(autocommit, *more, **options)
+        if not (autocommit or is_called_by_test_case()):
+            self._enter_context()
+
+    def _savepoint(self, savepoint: Callable[[], str | None]) -> str | None:
+        sid = savepoint()
+        if is_called_by_test_case():
+            self._leave_context()
+        elif sid is not None:
+            self._enter_context()
+        return sid
 
     def savepoints(self) -> list[str | None]:
         return list(self._connection.savepoint_ids)
@@ -276,13 +365,17 @@ class DjangoWatch(TransactionWatch):
         is_test = has_test_cases() and hasattr(sys.modules.get("django.core.mail"), "outbox")
         if is_test and self.savepoints():
             return False
+        if self._connection not in django_connections():  # only its own thread may query it
+            options = self._connection.settings_dict["OPTIONS"]
+            level = options.get("isolation_level", "read committed")
+            return not level or level.lower() == "repeatable read"
         with contextlib.closing(self._connection.connection.cursor()) as cursor:
             cursor.execute(FRESH_READS_SQL)
             reads_snapshot = not cursor.fetchall()
         return reads_snapshot and mysql_has_begun(self._connection)
 
     def _commit(self, commit: Callable[[], None]) -> None:
-        if not self.locks or in_any_atomic_block(self._connection):  # Django rejects the call there
+        if self._connection.in_atomic_block:  # Django rejects the call there
             return commit()
         try:
             self.check()
@@ -300,7 +393,7 @@ class DjangoWatch(TransactionWatch):
         try:
             rollback()
         finally:
-            if self.locks and not in_any_atomic_block(self._connection):
+            if not self._connection.in_atomic_block:
                 run(self.end(False))
 
     def _close(self, close: Callable[[], None]) -> None:
@@ -308,6 +401,7 @@ class DjangoWatch(TransactionWatch):
             close()
         finally:
             if self._connection.connection is None or self._connection.closed_in_transaction:
+                self._leave_context()
                 run(self.end(False))
 
     def _savepoint_commit(self, commit: Callable[[str], None], sid: str) -> None:
@@ -322,7 +416,8 @@ class DjangoWatch(TransactionWatch):
 
     def end_in_test(self) -> None:
         """In a `TestCase`, the application's outermost `atomic` block is only a savepoint."""
-        if self.locks and only_in_test_case(self._connection):
+        if (self.locks or self.token) and only_in_test_case(self._connection):
+            self._leave_context()
             run(self.end(True))
 
 
@@ -341,7 +436,7 @@ def keep_lock(
 
 def kept_locks(transport: Transport) -> list[KeptLock]:
     """Returns the locks in this store that the caller's transactions keep, and no hold uses."""
-    watches = fenced_watches()
+    watches = inherited_watches()
     locks = {it: None for watch in watches for it in list(watch.locks)}
     own = {*watches, *[watch_of(it.django_connection) for it in watches]}
     for watch in filter(None, map(watch_of, django_connections())):

@@ -22,7 +22,7 @@ from ..recipes.results import ResultCodec
 from ..steps import Steps, running_task
 from ..wishes import DEFAULT_TTL, check_times, in_seconds, listed_keys, ttl_in_seconds
 from .adapter import run_blocking
-from .ambient import FRESH_READS_SQL, TransactionWatch, fenced_watches
+from .ambient import FRESH_READS_SQL, TransactionWatch, context_watches
 from .locking import Transaction, lock_for_transaction
 from .protocol import Attempt, message_of
 from .unfinished import unfinished_parts
@@ -113,7 +113,7 @@ class TransactionBlock(NoTruthValue):
             attempt.adapter.guard_work(attempt.problem)
             if attempt.adapter.is_ambient:
                 self._watch.django_connection = held.connection
-            if outer := fenced_watches():
+            if outer := context_watches():
                 self._watch.mutex = outer[0].mutex
             held._watch = self._watch
 

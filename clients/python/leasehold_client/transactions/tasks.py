@@ -1,4 +1,4 @@
-"""Makes the tasks and threads of one fenced transaction take turns with a key. In the store, the
+"""Makes the tasks and threads of one transaction take turns with a key. In the store, the
 second task would wait for a lock that the transaction keeps after the first task is done."""
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from ..steps import Backoff, Steps, started
 from ..system import now
 from ..transport import Transport
 from ..wishes import Fields
-from .ambient import Loan, fenced_watches, kept_lock, kept_locks, transaction_mutex
+from .ambient import Loan, context_watches, kept_lock, kept_locks, transaction_mutex
 
 MAX_POLL_INTERVAL = 0.05  # seconds
 NON_EXCLUSIVE_FIELDS = ("shared", "slots", "stored_slots")
@@ -43,7 +43,7 @@ class TaskTurn:
         """Waits for this request's turn or the transaction's end. Returns the time that is left."""
         until, left = math.inf if seconds is None else now() + seconds, seconds
         backoff, close_count = Backoff(MAX_POLL_INTERVAL), self._transport.close_count
-        while fenced_watches() and not self._try_begin():
+        while context_watches() and not self._try_begin():
             if now() >= until:
                 raise not_acquired(self._keys[0], seconds, {})
             pending = backoff.sleep(until)
@@ -64,7 +64,7 @@ class TaskTurn:
 
     def _try_begin(self) -> bool:
         with transaction_mutex():
-            watches, self._caller = fenced_watches(), caller()
+            watches, self._caller = context_watches(), caller()
             if any(self._waits_for(it) for watch in watches for it in watch.turns):
                 return False
             # Another task may have used the lock in its own transaction, which must commit first.

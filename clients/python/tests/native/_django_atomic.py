@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import contextvars
 import threading
 import uuid
 from collections.abc import Callable
@@ -129,8 +130,81 @@ class Cases:
                 self.assertTrue(own.is_locked(self.key))
             self.assertFalse(own.is_locked(self.key))
 
+    def test_async_code_joins_the_transaction(self) -> None:
+        async def deposit() -> None:
+            async with client.lock(self.key):
+                balance = await sync_to_async(add)(1, 0)
+                await Account.objects.aupdate(balance=balance + 1)
+
+        @sync_to_async
+        def deposit_in_sync_code() -> None:
+            with client.lock(self.key):
+                add(1, 1)
+
+        @async_to_sync
+        async def deposit_often() -> None:
+            await asyncio.gather(deposit(), deposit())
+            await deposit_in_sync_code()
+
+        for is_locked_first in (False, True):
+            with transaction.atomic():
+                if is_locked_first:
+                    client.acquire(self.key).release()
+                async_to_sync(deposit)()
+                self.assertTrue(client.is_locked(self.key))
+                deposit_often()
+            self.assertFalse(client.is_locked(self.key))
+        deposit_often()
+        self.assertEqual((client.is_locked(self.key), add(1, 0)), (False, 11))
+
+    def test_a_rollback_leaves_no_async_work_done(self) -> None:
+        async def work(_: object) -> None:
+            await sync_to_async(add)(1, 1)
+
+        with self.assertRaises(KeyError), transaction.atomic():
+            with self.assertRaisesRegex(TransactionError, "outside_effect=True"):
+                async_to_sync(client.run_idempotent_async)(self.other, work)
+            async_to_sync(client.migrate_async)(self.key, "1", work)
+            raise KeyError
+        self.assertRaises(JobFailed, client.migrate, self.key, "1", self.fail)
+
+    async def test_an_async_test_is_not_in_a_transaction(self) -> None:
+        async with client.lock(self.key):
+            await sync_to_async(transaction.atomic(add))(1, 1)
+        self.assertFalse(await client.is_locked_async(self.key))
+        await client.run_idempotent_async(self.other, lambda _: asyncio.sleep(0))
+
+    async def test_async_code_may_lock_while_sync_code_waits(self) -> None:
+        has_begun = threading.Event()
+
+        @sync_to_async
+        @transaction.atomic
+        def wait() -> None:
+            has_begun.set()
+            client.acquire(self.key, wait=PATIENCE).release()
+
+        async with client.lock(self.key):
+            waiting = asyncio.ensure_future(wait())
+            await asyncio.to_thread(has_begun.wait, PATIENCE)
+            async with client.lock(self.other):
+                pass
+            self.assertFalse(await client.is_locked_async(self.other))
+        await waiting
+
+    def test_a_task_does_not_join_the_next_transaction(self) -> None:
+        with contextlib.suppress(KeyError), transaction.atomic():
+            context = contextvars.copy_context()
+            transaction.on_commit({}.popitem)
+        with transaction.atomic():
+            in_thread(lambda: context.run(lambda: client.acquire(self.key).release()))
+            self.assertFalse(client.is_locked(self.key))
+
 
 class RolledBack(Cases, TestCase):
+    @classmethod
+    def setUpTestData(cls) -> None:
+        async_to_sync(client.run_idempotent_async)(uuid.uuid4().hex, lambda _: asyncio.sleep(0))
+
     def test_a_test_sees_only_its_own_commit_hooks(self) -> None:
         with self.captureOnCommitCallbacks() as hooks:
             with transaction.atomic(savepoint=False), client.lock(self.key):
@@ -166,6 +240,21 @@ class Committed(Cases, TransactionTestCase):
         mutex = client.mutex(self.key)
         with ThreadPoolExecutor(4) as pool:
             list(pool.map(deposit, [lambda: client.lock(self.key), lambda: mutex] * 10))
+        self.assertEqual(add(1, 0), 40)
+
+    def test_no_async_deposit_is_lost(self) -> None:
+        @async_to_sync
+        @client.locked(self.key)
+        async def add_one() -> None:
+            await sync_to_async(add)(1, 1)
+
+        def deposit(_: int) -> None:
+            with contextlib.closing(connection), transaction.atomic():
+                add_one()
+                add_one()
+
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(deposit, range(20)))
         self.assertEqual(add(1, 0), 40)
 
     def test_async_code_may_lock_in_a_connected_thread(self) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import pathlib
 import re
@@ -31,11 +32,55 @@ from django.urls import path
 from .views import deposit
 urlpatterns = [path("<int:number>", deposit), path("atomic", lambda request: deposit(request, 1))]
 """
+STORE_PROGRAM = """
+import sys, django, django.conf, django.test
+from django.core import mail
+from leasehold_client.django import client
+django.conf.settings.configure(
+    INSTALLED_APPS=["leasehold_client.django"],
+    DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": f"{sys.argv[1]}/data"}},
+    EMAIL_BACKEND="django.core.mail.backends.locmem.EmailBackend",
+    ALLOWED_HOSTS=["testserver"],
+    LEASEHOLD_STORE=sys.argv[2],
+)
+django.setup()
+
+def migrate():
+    print(client.migrate("schema", "1", id), end=" ")
+
+if sys.argv[3] == "test":
+    django.test.utils.setup_test_environment()
+    with django.test.override_settings(ALLOWED_HOSTS=[], LEASEHOLD_OPTIONS={"token": "secret"}):
+        migrate()
+    migrate()
+    with django.test.override_settings(LEASEHOLD_STORE=f"sqlite:{sys.argv[1]}/own"):
+        migrate()
+else:
+    mail.send_mail("subject", "text", "a@example.com", ["b@example.com"])
+    migrate()
+"""
+SNAPSHOT_PROGRAM = """
+import json, sys, pymysql, django.conf
+pymysql.install_as_MySQLdb()
+django.conf.settings.configure(DATABASES={"default": json.loads(sys.argv[1])})
+from asgiref.sync import async_to_sync
+from django.db import transaction
+from leasehold_client import Client
+client = Client("memory:")
+
+@client.locked("key")
+async def work():
+    print("ran")
+
+async_to_sync(work)()
+with transaction.atomic():
+    async_to_sync(work)()
+"""
 
 
 class DjangoTest(unittest.TestCase):
     def passes(
-        self, engine: str, more: str = "", *flags: str, tests: int = 41, **given: Any
+        self, engine: str, more: str = "", *flags: str, tests: int = 52, **given: Any
     ) -> None:
         page = pathlib.Path(os.environ["CHECKOUT"], "docs/recipes/django.md").read_text()
         settings, views = re.findall(r"^```python\n(.*?)^```", page, re.S | re.M)
@@ -75,16 +120,33 @@ class DjangoTest(unittest.TestCase):
         self.assertEqual(program(code, "LEASEHOLD_STORE=default", env=env).stderr, "")
         self.assertEqual(program(code, env={**env, "LEASEHOLD_STORE": ""}).stderr, "")
 
-    def test_the_setting_may_be_a_url(self) -> None:
+    def test_only_tests_avoid_the_real_store(self) -> None:
+        for store in ("sqlite:{}/locks", "default"):
+            with self.subTest(store), tempfile.TemporaryDirectory() as folder:
+                modes = ("test", "serve", "serve")
+                runs = [program(STORE_PROGRAM, folder, store.format(folder), it) for it in modes]
+                outputs = [it.stdout + it.stderr for it in runs]
+                self.assertEqual(outputs, ["True False True ", "True ", "False "])
+
+    def test_async_code_cannot_lock_on_an_old_snapshot(self) -> None:
         with database("mysql") as name:
-            store = f"LEASEHOLD_STORE = {os.environ['STORE']!r}"
+            given = {key.upper(): it for key, it in address("mysql").items()}
+            given.update(ENGINE="django.db.backends.mysql", NAME=name)
+            given["OPTIONS"] = {"isolation_level": "repeatable read"}
+            done = program(SNAPSHOT_PROGRAM, json.dumps(given))
+        self.assertEqual(done.stdout, "ran\n", done.stderr)
+        self.assertIn("TransactionError: did not lock 'key'", done.stderr)
+
+    def test_the_test_store_may_be_a_url(self) -> None:
+        with database("mysql") as name:
+            store = f"LEASEHOLD_TEST_STORE = {os.environ['STORE']!r}"
             self.passes("mysql", store, name=name, **address("mysql"))
 
     def test_a_test_case_may_lock_under_repeatable_read(self) -> None:
         given = {"options": {"isolation_level": "repeatable read"}, **address("mysql")}
         with database("mysql") as name:
             store = "LEASEHOLD_STORE = 'memory:'"
-            self.passes("mysql", store, "bank.test_atomic.RolledBack", tests=10, name=name, **given)
+            self.passes("mysql", store, "bank.test_atomic.RolledBack", tests=15, name=name, **given)
 
     def test_a_file_works_without_migrations(self) -> None:
         self.passes("sqlite3", name="data", test={"NAME": "test", "MIGRATE": False})
