@@ -140,10 +140,6 @@ final class Connection {
         return session().send(request).join();
     }
 
-    /**
-     * Force-releases a key and marks this client's own holds on it as lost. Before it responds, the child reports
-     * neither a detached hold nor one that belongs to a replaced child.
-     */
     Map<String, Object> history(String key, String name, Instant time) {
         if (time.isBefore(Instant.EPOCH)) {
             throw new IllegalArgumentException("`" + name + "` must be after 1970, but is " + time);
@@ -151,6 +147,10 @@ final class Connection {
         return Json.object(call(Fields.op("history", key).with(name + "_unix_ms", time.toEpochMilli())));
     }
 
+    /**
+     * Force-releases a key and marks this client's own holds on it as lost. Before it responds, the child reports
+     * neither a detached hold nor one that belongs to a replaced child.
+     */
     List<Party> breakLock(String key, String reason) {
         List<Lease> own = sessions.stream().flatMap(each -> each.leasesOf(key)).toList();
         List<Party> holders = Party.all(call(Fields.op("break", key).with("reason", reason)));
