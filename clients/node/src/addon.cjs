@@ -24,7 +24,7 @@ const REMEDIES = `Run \`npm install ${PACKAGE}\`, or connect to a gateway (http:
 const LOCAL_STORE_LATENCY = 0.5;
 /** Yield to the event loop after this many ms in synchronous calls. */
 const MAX_SYNC_TIME = 1;
-/** Batching starts when this many calls are pending and this many in a row needed the store. */
+/** Batching starts when this many other callers are active and this many calls in a row needed the store. */
 const BATCH_THRESHOLD = 4;
 
 /** How a call starts. Mirrors `Start` in `crates/node`. */
@@ -78,6 +78,11 @@ class Calls {
   #last = 0;
   /** The number of callers waiting for a response, except for event streams and file writes. */
   #waiting = 0;
+  /**
+   * The number of responses that last arrived together, until a batch is sent. Their callers no
+   * longer count as waiting, but will probably make their next calls together.
+   */
+  #resumed = 0;
   /** Time spent in calls since the last yield to the event loop. */
   #spent = 0;
   /** How many upcoming calls skip the synchronous wait, because responses were slow. */
@@ -102,6 +107,7 @@ class Calls {
   /** @param {string} responses A JSON array of alternating call ids and responses. */
   #onResponses(responses) {
     const all = JSON.parse(responses);
+    this.#resumed = all.length / 2;
     for (let at = 0; at < all.length; at += 2) {
       try {
         this.#onResponse(all[at], all[at + 1]);
@@ -148,13 +154,14 @@ class Calls {
   send(call, signal, isBrief = true, owner) {
     signal?.throwIfAborted();
     const id = (this.#last += 1);
-    if (isBrief && this.#waiting >= BATCH_THRESHOLD && this.#streak >= BATCH_THRESHOLD) {
+    const others = Math.max(this.#waiting, this.#resumed - 1);
+    if (isBrief && others >= BATCH_THRESHOLD && this.#streak >= BATCH_THRESHOLD) {
       this.#sendAfterTurn();
       const json = Bridge.call(this.#handle, id, JSON.stringify(call), GATHERED);
       return json === null ? this.#later(id, signal, isBrief, owner) : read(json);
     }
-    // Only wait synchronously if no other call is pending.
-    const lingers = isBrief && this.#waiting === 0 && this.#syncSkips-- <= 0;
+    // Only wait synchronously if no other caller is active, because it would block them.
+    const lingers = isBrief && others === 0 && this.#syncSkips-- <= 0;
     const began = performance.now();
     const json = Bridge.call(this.#handle, id, JSON.stringify(call), lingers ? LINGERING : IN_ORDER);
     const took = performance.now() - began;
@@ -219,6 +226,7 @@ class Calls {
     setImmediate(() => {
       if (this.#gathered < BATCH_THRESHOLD) this.#streak = 0;
       this.#gathered = 0;
+      this.#resumed = 0;
       this.bridge.sendGathered();
     });
   }
