@@ -342,6 +342,15 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + Any {
         Ok(!knows || !self.head(key, 1).await?.line.waiters.is_empty())
     }
 
+    /// Returns whether the key may have a claim other than `claim` whose id ends with the same 8
+    /// bytes, which marks another copy of a repeated request.
+    ///
+    /// `false` must be based on the latest data. `true` is always allowed, and the caller then
+    /// reads the queue. Only implement this if it is much cheaper than [`Store::head`].
+    async fn may_have_copy(&self, _key: &Key, _claim: &ClaimId) -> Result<bool> {
+        Ok(true)
+    }
+
     /// Returns a list for each of `keys`: all its holders, if they are live and leave no unit free.
     /// A pool skips those keys instead of trying each one.
     ///

@@ -491,6 +491,13 @@ impl Store for Chaos {
         self.intercept(Call::Inspect, |store| async move { store.is_awaited(&key).await }).await
     }
 
+    async fn may_have_copy(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        let (key, claim) = (key.clone(), *claim);
+        let check =
+            move |store: Arc<dyn Store>| async move { store.may_have_copy(&key, &claim).await };
+        self.intercept(Call::Inspect, check).await
+    }
+
     async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
         let keys = keys.to_vec();
         self.intercept(Call::Inspect, |store| async move { store.holders_if_full(&keys).await })

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use leasehold_proxy::Proxy;
 use leasehold_testbed::{Etcd, Mysql, Postgres, Redis, ZooKeeper};
 use serde_json::{Value, json};
 
@@ -80,6 +81,39 @@ fn etcd_repeats_a_grant() {
 fn mysql_repeats_a_grant() {
     let server = Mysql::mariadb().start();
     each_kind_is_granted_again(&Lab::patient(server.url()));
+}
+
+/// Describing 100 readers takes more than 10,000 bytes.
+fn other_readers_are_not_fetched(port: u16, url: impl Fn(u16) -> String) {
+    let (lab, path) = (Lab::patient(url(port)), "/v1/locks/k/acquire");
+    let other = lab.gateway(&["--no-history"]);
+    for _ in 0..100 {
+        grant_in(&other.post(path, &json!({ "shared": true, "ttl_ms": 600_000 })));
+    }
+    let proxy = Proxy::before(port);
+    let behind_proxy = Lab::patient(url(proxy.port()));
+    let gateway = behind_proxy.gateway(&["--no-history"]);
+    // The first request also connects, and background requests may add to any of them.
+    eventually("a grant with a short response from the store", || {
+        let (request, before) = (identified(json!({ "shared": true })), proxy.counts().reply_bytes);
+        let first = grant_in(&gateway.post(path, &request));
+        let bytes = proxy.counts().reply_bytes - before;
+        assert_eq!(grant_in(&other.post(path, &request)), first);
+        assert_eq!(gateway.release("k", &first[2]), true);
+        (bytes < 4_000).then_some(())
+    });
+}
+
+#[test]
+fn redis_checks_an_id_without_fetching_readers() {
+    let server = Redis::start();
+    other_readers_are_not_fetched(server.port(), |port| server.url_on(port));
+}
+
+#[test]
+fn postgres_checks_an_id_without_fetching_readers() {
+    let server = Postgres::start();
+    other_readers_are_not_fetched(server.port(), |port| server.url_on(port));
 }
 
 fn the_hold_is_reported_as_own(lab: &Lab) {

@@ -142,11 +142,21 @@ pub(super) async fn earlier_copy(
             if own.limit() == 1 && !is_behind_waiter && !is_holder_unknown {
                 return Ok(None);
             }
+            if !may_have_copy(lock, own).await? {
+                return Ok(None);
+            }
             first_copy(lock, tag, enter).await?
         }
         None => None,
     };
     Ok(copy.filter(|copy| copy.claim != Some(own.id)))
+}
+
+/// Most requests are not repeated, and some stores can confirm that without describing each claim.
+async fn may_have_copy(lock: &Lock, own: &Claim) -> Result<bool> {
+    let checking = lock.handle().store().may_have_copy(lock.key(), &own.id);
+    let found = lock.handle().shared.with_short_timeout("claim", checking).await;
+    found.map_err(|error| error.about(lock.key()))
 }
 
 /// Reads the key's queue, and returns its first claim with `tag`. A try-lock only considers holders.

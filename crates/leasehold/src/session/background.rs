@@ -226,6 +226,10 @@ impl Store for BackgroundStore {
         self.on_runtime(self.store.is_awaited(key)).await
     }
 
+    async fn may_have_copy(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.on_runtime(self.store.may_have_copy(key, claim)).await
+    }
+
     async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
         self.on_runtime(self.store.holders_if_full(keys)).await
     }

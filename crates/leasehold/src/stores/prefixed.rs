@@ -227,6 +227,10 @@ impl Store for Prefixed {
         self.rewrite_error(self.store.is_awaited(&self.key(key)?).await)
     }
 
+    async fn may_have_copy(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.rewrite_error(self.store.may_have_copy(&self.key(key)?, claim).await)
+    }
+
     async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
         let keys = keys.iter().map(|key| self.key(key)).collect::<Result<Vec<_>>>()?;
         self.rewrite_error(self.store.holders_if_full(&keys).await)

@@ -458,6 +458,10 @@ impl Store for Postgres {
         self.wire.is_awaited(key).await.map_err(self.failed_on("inspect", key))
     }
 
+    async fn may_have_copy(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.wire.may_have_copy(key, *claim).await.map_err(self.failed_on("inspect", key))
+    }
+
     async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
         self.wire.holders_if_full(keys).await.map_err(self.failed("inspect several keys"))
     }

@@ -276,6 +276,15 @@ impl Redis {
         answers::awaited(response.await?)
     }
 
+    pub(super) async fn query_copy(&self, key: &Key, claim: ClaimId) -> Result<bool, Failure> {
+        let [_, meta, line, ..] = keys::names(key);
+        let (names, arguments) = ([meta, line], [claim.to_hex()]);
+        let response = self.servers.request(key.as_str(), async |route| {
+            route.run(&scripts::COPY, &names, &arguments).await
+        });
+        answers::copy(response.await?)
+    }
+
     /// `chunk` must not be empty, and must be in one slot in a cluster.
     pub(super) async fn query_full(&self, chunk: &[Key]) -> Result<Vec<Vec<ClaimId>>, Failure> {
         let mut buffer = ArgBuffer::with_capacity(2 * chunk.len());

@@ -290,6 +290,10 @@ impl Store for Redis {
         self.request_for_key(key, "inspect", || retry_read(|| self.has_waiters(key))).await
     }
 
+    async fn may_have_copy(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.request_for_key(key, "inspect", || retry_read(|| self.query_copy(key, *claim))).await
+    }
+
     async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
         for key in keys {
             keys::admit(key, "inspect", self)?;

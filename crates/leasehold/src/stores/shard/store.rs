@@ -240,6 +240,10 @@ impl Store for Shards {
         self.member(key).agreed().await?.is_awaited(key).await
     }
 
+    async fn may_have_copy(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.member(key).agreed().await?.may_have_copy(key, claim).await
+    }
+
     async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>> {
         match keys.first() {
             Some(first) if keys.iter().all(|key| self.shard_of(key) == self.shard_of(first)) => {

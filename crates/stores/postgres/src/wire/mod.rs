@@ -392,6 +392,11 @@ impl Wire {
         get(&self.query_row(key.as_str(), sql, &[&key.as_str()]).await?, 0)
     }
 
+    pub(super) async fn may_have_copy(&self, key: &Key, claim: ClaimId) -> Result<bool, Failure> {
+        let params: [&dyn Param; 2] = [&key.as_str(), &Id(claim)];
+        get(&self.read_row(key, include_str!("../copy.sql"), &params).await?, 0)
+    }
+
     /// Takes no locks. A lease that outlasts its TTL does not count, because the server's clock was
     /// set back and only a claim would shorten it.
     pub(super) async fn holders_if_full(&self, keys: &[Key]) -> Result<Vec<Vec<ClaimId>>, Failure> {

@@ -261,6 +261,10 @@ pub(in super::super) fn awaited(value: Value) -> Result<bool, Failure> {
     decode(value)
 }
 
+pub(in super::super) fn copy(value: Value) -> Result<bool, Failure> {
+    decode(value)
+}
+
 /// Parses the holders of each of `count` locks.
 pub(in super::super) fn full(value: Value, count: usize) -> Result<Vec<Vec<ClaimId>>, Failure> {
     let locks: Vec<Vec<String>> = decode(value)?;

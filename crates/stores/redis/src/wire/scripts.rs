@@ -102,7 +102,8 @@ pub static TAKE_WINDOW: LazyLock<Script> =
 pub(super) static SWEEP: LazyLock<Script> = lock_script!(; "server/sweep");
 pub(super) static SWEEP_RECORDS: LazyLock<Script> = script!("common", "records/sweep");
 
-// The following scripts are rarely needed, so they are not preloaded.
+// Most clients never need the following scripts, so they are not preloaded.
+pub static COPY: LazyLock<Script> = script!("queries/copy");
 pub static FULL: LazyLock<Script> = script!("queries/full");
 pub static LEFT: LazyLock<Script> = script!("common", "records/left");
 pub static SHORTEN: LazyLock<Script> = lock_script!(; "shorten");
