@@ -1,6 +1,7 @@
 //! Prometheus metrics, served at `/metrics` by `serve` and written to `--metrics-file` by
 //! subcommands that run a command under a lock.
 
+use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -55,13 +56,13 @@ fn escape_backslashes(value: &str) -> String {
 
 struct EscapingRecorder(PrometheusRecorder);
 
-fn with_escaped_labels(key: &metrics::Key) -> metrics::Key {
+fn with_escaped_labels(key: &metrics::Key) -> Cow<'_, metrics::Key> {
     if !key.labels().any(|label| label.value().contains('\\')) {
-        return key.clone();
+        return Cow::Borrowed(key);
     }
     let labels =
         key.labels().map(|it| Label::new(it.key().to_owned(), escape_backslashes(it.value())));
-    metrics::Key::from_parts(key.name().to_owned(), labels.collect::<Vec<_>>())
+    Cow::Owned(metrics::Key::from_parts(key.name().to_owned(), labels.collect::<Vec<_>>()))
 }
 
 impl Recorder for EscapingRecorder {

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::OptionFuture;
+use futures::future::{BoxFuture, OptionFuture};
 use leasehold::Client;
 use tokio::net::TcpListener;
 
@@ -59,8 +59,7 @@ pub async fn serve(
         stop.await;
         closing.cancel();
     };
-    let connected = connections::serve(listener, router(&gateway), tls, gateway.closing.clone());
-    let serving = async { tokio::join!(stopping, connected) };
+    let serving = async { tokio::join!(stopping, serve_connections(listener, &gateway)) };
     let reloading = async {
         let tokens =
             OptionFuture::from(gateway.settings.access.as_ref().map(Access::reload_on_change));
@@ -86,4 +85,11 @@ pub async fn serve(
     }
     tokio::join!(gateway.client.flush_history(), gateway.client.refund_permits());
     gateway.sessions.log.end();
+}
+
+/// The box makes this crate compile hyper's generic code. The CLI would optimize it for size.
+#[inline(never)]
+fn serve_connections(listener: TcpListener, gateway: &Arc<Gateway>) -> BoxFuture<'_, ()> {
+    let tls = gateway.settings.tls.as_ref();
+    Box::pin(connections::serve(listener, router(gateway), tls, gateway.closing.clone()))
 }

@@ -1,8 +1,8 @@
 //! Tracks the sessions and claims (lock requests, held or waiting) of one store handle, and
 //! dispatches pub/sub messages to them. Redlock uses it too.
 
+use std::collections::HashSet;
 use std::collections::hash_map::Entry as Slot;
-use std::collections::{HashSet, VecDeque};
 use std::num::NonZeroU32;
 use std::time::Duration;
 
@@ -20,8 +20,8 @@ use super::keys;
 use super::session::SessionTerms;
 use super::wire::{ForgottenHold, Listener, Stake};
 
-/// Closed sessions are remembered so that a late `enter` cannot use one.
-const MAX_CLOSED_SESSIONS: usize = 256;
+/// At least this many closed sessions are remembered, so that a late `enter` cannot use one.
+const MIN_CLOSED_SESSIONS: usize = 256;
 
 const MIN_SWEEP_THRESHOLD: usize = 1024;
 
@@ -56,7 +56,8 @@ pub struct Inbox {
 struct InboxState {
     /// The sessions that receive messages, by channel.
     registered: HashMap<String, (SessionId, SessionTerms)>,
-    closed: VecDeque<SessionId>,
+    /// The older of the two sets is dropped when the newer one is full.
+    closed: [foldhash::HashSet<SessionId>; 2],
     claims: HashMap<ClaimId, KnownClaim>,
     /// The number of claims per session, usually zero when it closes. The gateway has one session
     /// per claim, and must not scan all claims on every release.
@@ -72,6 +73,10 @@ struct InboxState {
 }
 
 impl InboxState {
+    fn is_closed(&self, id: &SessionId) -> bool {
+        self.closed.iter().any(|closed| closed.contains(id))
+    }
+
     fn insert(&mut self, known: KnownClaim) {
         *self.counts.entry(known.session.clone()).or_default() += 1;
         self.claims.insert(known.claim.id, known);
@@ -164,7 +169,7 @@ impl Inbox {
     /// Starts receiving messages for a session, unless it is already registered or is closed.
     pub fn hear(&self, id: &SessionId, terms: &SessionTerms) {
         let mut state = self.state.lock();
-        if state.registered.contains_key(terms.channel()) || state.closed.contains(id) {
+        if state.registered.contains_key(terms.channel()) || state.is_closed(id) {
             return;
         }
         let registered = (id.clone(), terms.clone());
@@ -181,12 +186,11 @@ impl Inbox {
     /// Closes a session. Returns whether it was receiving messages.
     pub fn close(&self, id: &SessionId, terms: &SessionTerms) -> bool {
         let mut state = self.state.lock();
-        if !state.closed.contains(id) {
-            if state.closed.len() == MAX_CLOSED_SESSIONS {
-                state.closed.pop_front();
-            }
-            state.closed.push_back(id.clone());
+        if state.closed[0].len() == MIN_CLOSED_SESSIONS {
+            state.closed.swap(0, 1);
+            state.closed[0].clear();
         }
+        state.closed[0].insert(id.clone());
         let registered = state.registered.remove(terms.channel()).is_some();
         drop(state);
         self.mailbox.forget_session(id);
@@ -206,11 +210,10 @@ impl Inbox {
     /// Returns a session's terms, unless it is closed.
     pub fn terms(&self, id: &SessionId) -> Option<SessionTerms> {
         let state = self.state.lock();
-        // Fast path: a registered session is open, so its id needs no parsing and the closed
-        // sessions need no search.
+        // Fast path: a registered session is open, so its id needs no parsing.
         match state.registered.get(SessionTerms::channel_in(id)) {
             Some((registered, terms)) if registered == id => Some(terms.clone()),
-            _ if state.closed.contains(id) => None,
+            _ if state.is_closed(id) => None,
             _ => SessionTerms::of(id),
         }
     }

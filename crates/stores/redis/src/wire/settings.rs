@@ -23,20 +23,19 @@ pub(super) struct Settings {
     /// The replicas that can acknowledge a write.
     pub(super) replicas: usize,
     pub(super) may_wait: bool,
+    /// The eviction policy, unless the server never evicts or does not say. Every lock checks it.
+    eviction: Option<String>,
 }
 
 impl Settings {
     pub(super) fn new(info: String) -> Self {
         let is_online = |line: &&str| line.starts_with("slave") && line.contains("state=online");
         let replicas = info.lines().filter(is_online).count();
-        Self { read_at: clock::now(), info, replicas, may_wait: true }
-    }
-
-    /// Returns the eviction policy, unless the server never evicts or does not say.
-    fn eviction(&self) -> Option<&str> {
         // A managed service may hide its limit, so only an explicit zero means that there is none.
-        let is_limited = fact(&self.info, "maxmemory") != Some("0");
-        fact(&self.info, "maxmemory_policy").filter(|policy| *policy != "noeviction" && is_limited)
+        let is_limited = fact(&info, "maxmemory") != Some("0");
+        let policy = fact(&info, "maxmemory_policy");
+        let eviction = policy.filter(|it| *it != "noeviction" && is_limited).map(str::to_owned);
+        Self { read_at: clock::now(), info, replicas, may_wait: true, eviction }
     }
 
     pub(super) const fn has_replica(&self) -> bool {
@@ -45,7 +44,7 @@ impl Settings {
 
     /// Fails if the server may evict keys without a TTL.
     pub(super) fn keeps_locks(&self) -> Result<(), Failure> {
-        let Some(policy) = self.eviction().filter(|policy| policy.starts_with("allkeys")) else {
+        let Some(policy) = self.eviction.as_ref().filter(|it| it.starts_with("allkeys")) else {
             return Ok(());
         };
         let detail = format!(
@@ -59,7 +58,7 @@ impl Settings {
 
     /// Fails if the server may evict keys with a TTL, which all of Redlock's keys have.
     pub(super) fn keeps_votes(&self) -> Result<(), Failure> {
-        let Some(policy) = self.eviction() else { return Ok(()) };
+        let Some(policy) = &self.eviction else { return Ok(()) };
         let detail = format!(
             "the server may evict a vote when its memory is full (`maxmemory-policy {}`), so two \
              clients could hold the same lock. Set `maxmemory-policy` to `noeviction`, or use \
