@@ -81,3 +81,20 @@ fn a_brief_hold_is_listed_without_a_record_of_its_own() {
     }
     assert_eq!(fences("order-199"), json!([first[199]]));
 }
+
+#[test]
+fn a_journaled_hold_does_not_hide_a_full_budget() {
+    let lab = Lab::new();
+    assert_eq!(lab.run(&["history", "--set-budget", "1KiB"]).code, Some(0));
+    let (gateway, reader) = (lab.gateway(&[]), lab.gateway(&["--no-history"]));
+    let hold = || gateway.release("k", &gateway.take("k", 600_000)["token"]);
+    hold();
+    eventually("the first hold", || (reader.get(HISTORY).body["holds"] != json!([])).then_some(()));
+    hold();
+    gateway.process.terminate();
+    eventually("its end", || (!gateway.process.is_running()).then_some(()));
+    let history = reader.get(HISTORY).body;
+    // On a stalled machine, the first hold gets its own record, which may have room for both.
+    let has_both = each(&history["holds"], "state") == json!(["released", "released"]);
+    assert!(has_both || history["is_complete"] == false, "{history}");
+}

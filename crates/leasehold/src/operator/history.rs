@@ -312,6 +312,8 @@ pub(crate) struct HistorySnapshot {
     is_in_quarantine: bool,
     /// Brief holds that ended up to this time may have been dropped from the journal.
     journal_cut: u64,
+    /// The start of the first hold in the key's own record, as opposed to the journal.
+    first_recorded: Option<u64>,
     now: u64,
 }
 
@@ -329,7 +331,16 @@ impl HistorySnapshot {
         let live_claims =
             holders.iter().filter_map(|holder| holder.claim.as_ref()).map(id_of).collect();
         let (stored, now) = stored::read(handle, key).await?;
-        Ok(Self { stored, holders, live_claims, is_in_quarantine, journal_cut: 0, now })
+        let (journal_cut, first_recorded) = (0, stored.holds.first().and_then(|hold| hold.began));
+        Ok(Self {
+            stored,
+            holders,
+            live_claims,
+            is_in_quarantine,
+            journal_cut,
+            first_recorded,
+            now,
+        })
     }
 
     fn add_brief(&mut self, (holds, cut): (Vec<StoredHold>, u64)) {
@@ -393,7 +404,8 @@ impl HistorySnapshot {
         // With no record, the key may be misspelled or its clients may have history disabled.
         let Some(first) = first else { return Duration::from_millis(now) };
         // A budget shortage only affects holds from before the record existed.
-        let since = since.unwrap_or(first).max(short_until.min(first));
+        let created = if runs.is_empty() { self.first_recorded.unwrap_or(now) } else { first };
+        let since = since.unwrap_or(first).max(short_until.min(created));
         // A busy gateway overwrites the journal quickly, which only matters if holds are ever brief.
         let is_brief = |hold: &StoredHold| {
             let end = hold.began.map(|began| began + millis(brief::MAX_LENGTH) * 2);
