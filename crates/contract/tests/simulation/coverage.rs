@@ -11,6 +11,7 @@ const NOT_SIMULATED: &[&str] = &[
     "lifeline",
     "awaited",
     "all_keys",
+    "holders_if_full",
     // These send no request.
     "Client::builder",
     "Client::on_behalf_of",

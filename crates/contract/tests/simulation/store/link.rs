@@ -285,6 +285,16 @@ impl Store for Link {
         self.of_key("is_awaited", key, |server, key| !server.inspect(key).waiters.is_empty()).await
     }
 
+    async fn may_have_copy(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        let own = *claim;
+        let is_copy = move |id: ClaimId| id != own && id.as_bytes()[8..] == own.as_bytes()[8..];
+        let search = move |server: &mut Server, key: &Key| {
+            let line = server.inspect(key);
+            line.holders.iter().chain(&line.waiters).filter_map(|it| it.claim).any(is_copy)
+        };
+        self.of_key("may_have_copy", key, search).await
+    }
+
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         let prefix = prefix.to_owned();
         self.request("keys", String::new, move |server| server.keys(&prefix)).await
