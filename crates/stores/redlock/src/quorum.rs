@@ -338,11 +338,15 @@ impl<T> Responses<T> {
         let mut failures = self.failures.clone();
         failures.resize(failures.len() + silent, Failure::new(ErrorKind::Unavailable, "silent"));
         let kind = Failure::of_several(failures, server_count).map(|why| why.kind);
-        let detail = format!(
-            "{} of {server_count} servers responded, but {} must agree",
-            votes.answered(),
-            quorum.majority()
-        );
+        let (responded, majority) = (votes.answered(), quorum.majority());
+        let detail = if responded < majority {
+            format!("{responded} of {server_count} servers responded, but {majority} must agree")
+        } else {
+            format!(
+                "{responded} of {server_count} servers responded, but fewer than {majority} have a \
+                 vote that counts. A server that has just restarted has none"
+            )
+        };
         let nothing_done = no_effect && silent == 0 && votes.answered() == 0;
         let error = Error::new(kind.unwrap_or(ErrorKind::Unavailable), attempt, detail);
         let error = error.at(&quorum.config).because(votes);
