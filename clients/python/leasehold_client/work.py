@@ -46,7 +46,7 @@ def lazy_result_error(key: str, done: object, was_awaited: bool) -> TypeError | 
     if not was_awaited:  # a blocking call cannot wait for tasks
         done = next((it for it in returned_futures(done, "asyncio") if not it.done()), done)
     if isinstance(done, Coroutine) or (not was_awaited and hasattr(done, "__await__")):
-        advice = "Use `async def` or `async with`, and await it inside the work."
+        advice = "Use `async def`, `async with` or the `_async` method, and await it in the work."
     elif isinstance(done, LAZY):
         advice = "Take the lock in a `with` block inside the generator, or return a list."
     else:
