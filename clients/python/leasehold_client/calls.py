@@ -46,6 +46,7 @@ from .transactions.ambient import (
     wait_in_seconds,
     watch_django,
 )
+from .transactions.sqlalchemy_events import watch_sqlalchemy
 from .transactions.tasks import TaskTurn
 from .transport import MAX_ENCLOSING_HOLDS, LockRequest, RateRequest, Terms, Transport
 from .wishes import (
@@ -152,6 +153,7 @@ class Calls:
                     "--metric-key`."
                 )
         watch_django()
+        watch_sqlalchemy()
         self.transport()
 
     def transport(self) -> Transport:
@@ -230,7 +232,7 @@ class Calls:
             if fields or fail_on_deadlock
             else DEFAULT_REQUEST
         )
-        seconds = wait_in_seconds(wait)
+        seconds = wait_in_seconds(wait, [key])
         transport, request = self.prepare(key, request, seconds, cancel)
         terms = self.terms(ttl, owner, max_hold, bool(detached))
         with TaskTurn(transport, [key], fields, until_commit, False) as turn:
@@ -264,7 +266,7 @@ class Calls:
 
     def acquire_all(self, keys: Iterable[str], **options: Any) -> Steps[HeldAll]:
         named = listed_keys(keys)
-        wait = wait_in_seconds(options.pop("wait", DEFAULT_WAIT))
+        wait = wait_in_seconds(options.pop("wait", DEFAULT_WAIT), named)
         cancel, until_commit = options.pop("cancel", None), options.pop("until_commit", True)
         terms, fails = self._terms_from(options), bool(options.pop("fail_on_deadlock", False))
         if terms.detached:
@@ -288,7 +290,7 @@ class Calls:
 
     def acquire_any(self, keys: Iterable[str], **options: Any) -> Steps[Held]:
         named = listed_keys(keys)
-        wait = wait_in_seconds(options.pop("wait", DEFAULT_WAIT))
+        wait = wait_in_seconds(options.pop("wait", DEFAULT_WAIT), named)
         cancel, until_commit = options.pop("cancel", None), options.pop("until_commit", True)
         check_call(named[0], wait)
         # The 0 skips the nesting check: if an outer block holds one key, another may become free.

@@ -278,7 +278,7 @@ class Client(Recipes, JobControls):
 
             ttl       seconds the lock lasts after its last renewal: how long a crash blocks others
             wait      seconds to wait. 0 tries once, and None waits forever, even through outages.
-                      Default: None, or 30 inside a Django or fenced transaction
+                      Default: None, or 30 inside a Django, fenced or writing SQLAlchemy transaction
             owner     the holder's name, which others see along with `note`
             cancel    an event that aborts the wait with Cancelled. It does not release a held lock
             max_hold  seconds after which the lock is lost, so that a hung program frees it

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 import threading
 import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -24,6 +24,8 @@ from .transactions.ambient import (
     open_transactions,
     transaction_mutex,
 )
+from .transactions.sqlalchemy_events import watch_sqlalchemy
+from .transactions.sqlalchemy_watch import changed_under, note_acquisition, watch_mutex
 from .transport import HoldHandle, Transport, release_all
 from .wishes import Fields
 
@@ -67,6 +69,11 @@ class Held:
     _watch: TransactionWatch | None = None
     #: The locks that a transaction has kept.
     _kept: tuple[KeptLock, ...] = ()
+    _is_kept_lazily = False
+    #: If the program uses SQLAlchemy, the acquisition's event number and the transactions that may
+    #: have changed something since.
+    _acquired_at = 0
+    _candidates: Collection[Any] = ()
     _idempotency_key: str | None = None
     _interruption: Interruption | None = None
     #: The open blocks of a reentrant hold. None for any other hold.
@@ -174,7 +181,8 @@ class Held:
 
     def release(self) -> bool:
         """Releases the lock, and returns whether it was still held. A released job stays due.
-        Inside a Django or fenced transaction, the lock is kept until the transaction ends.
+        Inside a Django or fenced transaction, the lock is kept until the transaction ends. A
+        SQLAlchemy transaction keeps it too, if it has uncommitted changes from under the lock.
 
         If the response is lost, the result is based on the lease deadline. It can then be True even
         if an operator broke the lock, or the store lost it, since the last renewal.
@@ -215,6 +223,8 @@ class Held:
         if not self._is_over():
             self._keeper.keep(self)
             self._keeper.stop_if_ending()
+            if self._until_commit and watch_sqlalchemy():
+                note_acquisition(self)
 
     def _note_task(self, task: Any) -> None:
         self._holder = task and (threading.get_ident(), weakref.ref(task))
@@ -297,13 +307,22 @@ class Held:
         if not self._until_commit or self._is_over() or self._is_recalled:
             return False
         with transaction_mutex():
-            if transactions := open_transactions():
-                handles = getattr(self._handle, "_handles", (self._handle,))
-                self._forget()
-                self._kept = tuple(
-                    keep_lock(transactions, self._transport, key, handles[at], self._fields)
-                    for at, key in enumerate(getattr(self, "fences", (self.key,)))
-                )
+            transactions = open_transactions()
+            if not self._acquired_at:
+                return self._hand_to(transactions)
+            with watch_mutex():
+                changed = changed_under(self)
+                self._is_kept_lazily = bool(changed)
+                return self._hand_to([*transactions, *changed])
+
+    def _hand_to(self, transactions: list[TransactionWatch]) -> bool:
+        if transactions:
+            handles = getattr(self._handle, "_handles", (self._handle,))
+            self._forget()
+            self._kept = tuple(
+                keep_lock(transactions, self._transport, key, handles[at], self._fields)
+                for at, key in enumerate(getattr(self, "fences", (self.key,)))
+            )
         return bool(transactions)
 
     def _leave(self, error: BaseException | None) -> Steps[None]:

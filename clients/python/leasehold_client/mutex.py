@@ -72,7 +72,8 @@ class MutexClaim(Claim):
             self.is_over = True
             run(self.held._leave(error))
             # The transaction may take the mutex again before other threads, unless they are in it.
-            if self.held._kept and not inherited_watches():
+            # A lazy transaction may already have ended in another thread.
+            if self.held._kept and not (inherited_watches() or self.held._is_kept_lazily):
                 self.statement = None
                 self.held._kept[0].on_release.append(self.unlock)
             else:
@@ -189,7 +190,7 @@ class Mutex:
         if blocking and timeout and (task := any_task()) is not None:
             reject_blocked_loop(transport, [self.key], {}, task)
         if is_endless:
-            timeout = wait_in_seconds(DEFAULT_WAIT) or -1
+            timeout = wait_in_seconds(DEFAULT_WAIT, [self.key]) or -1
         if claim.lock(blocking, timeout, transport, cancel):
             wait = None if blocking and timeout < 0 else max(0.0, begun + timeout - now())
             steps = self._calls.try_acquire(self.key, wait=wait, **self._options)

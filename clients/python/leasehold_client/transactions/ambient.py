@@ -1,5 +1,6 @@
 """Keeps locks and job runs until the surrounding transaction ends, because the next holder would
-otherwise read the data before the commit. That transaction is a fenced one, or one of Django's."""
+otherwise read the data before the commit. That transaction is a fenced one, or one of Django's.
+SQLAlchemy's are called lazy here, because they only keep a lock after a change under it."""
 
 from __future__ import annotations
 
@@ -8,10 +9,11 @@ import contextvars
 import functools
 import sys
 import threading
-from collections.abc import Callable
+import weakref
+from collections.abc import Callable, Iterable
 from typing import Any
 
-from ..block_stack import covers, open_blocks, shares_locks
+from ..block_stack import caller, covers, open_blocks, shares_locks
 from ..drivers import run
 from ..errors import Error, Lost, Nested, TransactionError
 from ..logs import warn
@@ -35,6 +37,12 @@ FRESH_READS_SQL = (
 #: Asking that thread with `sync_to_async` could deadlock, because it may be waiting for a lock.
 DJANGO_TRANSACTIONS: contextvars.ContextVar[tuple[tuple[DjangoWatch, object], ...]]
 DJANGO_TRANSACTIONS = contextvars.ContextVar("django_transactions", default=())
+#: The lazy transactions that were used in this context, each with the thread or task that used it.
+#: A child task inherits its parent's entries, but usually has its own session.
+LAZY_TRANSACTIONS: contextvars.ContextVar[tuple[tuple[Any, weakref.ref[Any]], ...]]
+LAZY_TRANSACTIONS = contextvars.ContextVar("lazy_transactions", default=())
+#: The lazy transactions that keep locks, or are still releasing them.
+LAZY_KEEPERS: set[Any] = set()
 
 
 def django_connections() -> list[Any]:
@@ -150,6 +158,15 @@ def inherited_watches() -> list[TransactionWatch]:
     return [it for it in watches if it not in own]
 
 
+def lazy_watches() -> list[Any]:
+    """Returns the open lazy transactions that this thread or task has used in this context."""
+    return [it for it, user in LAZY_TRANSACTIONS.get() if user() is caller() and not it.is_over()]
+
+
+def lazy_keepers(keys: Iterable[str]) -> list[Any]:
+    return [it for it in list(LAZY_KEEPERS) if not it.keys.isdisjoint(keys)]
+
+
 def transaction_mutex() -> contextlib.AbstractContextManager[Any]:
     """Guards the kept locks against other threads that inherited the same context."""
     return watches[0].mutex if (watches := context_watches()) else contextlib.nullcontext()
@@ -170,9 +187,18 @@ def reject_old_snapshot(keys: list[str]) -> None:
         raise error
 
 
-def wait_in_seconds(wait: object) -> Any:
+def may_deadlock_lazily(keys: Iterable[str]) -> bool:
+    """Whether a lazy transaction could make a wait deadlock. One that keeps a key may belong to the
+    caller, even though only another thread or task has used it."""
+    if not (LAZY_KEEPERS or LAZY_TRANSACTIONS.get()):
+        return False
+    is_kept = any(not it.is_over() for it in lazy_keepers(keys))
+    return is_kept or any(it.may_block_others() for it in lazy_watches())
+
+
+def wait_in_seconds(wait: object, keys: Iterable[str] = ()) -> Any:
     if wait is DEFAULT_WAIT:
-        return WAIT_IN_TRANSACTION if open_transactions() else None
+        return WAIT_IN_TRANSACTION if open_transactions() or may_deadlock_lazily(keys) else None
     return in_seconds("wait", wait)
 
 
@@ -196,7 +222,7 @@ class KeptLock:
         self.process.keep(self)
         for watch in transactions:
             self.savepoints.setdefault(watch, watch.savepoints())
-            watch.locks[self] = None
+            watch.add(self)
 
     def serves(self, fields: Fields | None) -> bool:
         """Whether a new request with these fields can use this lock."""
@@ -269,6 +295,9 @@ class TransactionWatch:
         #: The `TaskTurn` of each request that the work has made.
         self.turns: list[Any] = []
         self.mutex: contextlib.AbstractContextManager[Any] = threading.RLock()
+
+    def add(self, kept: KeptLock) -> None:
+        self.locks[kept] = None
 
     def savepoints(self) -> list[str | None]:
         return []
@@ -436,7 +465,7 @@ def keep_lock(
 
 def kept_locks(transport: Transport) -> list[KeptLock]:
     """Returns the locks in this store that the caller's transactions keep, and no hold uses."""
-    watches = inherited_watches()
+    watches = [*inherited_watches(), *lazy_watches()]
     locks = {it: None for watch in watches for it in list(watch.locks)}
     own = {*watches, *[watch_of(it.django_connection) for it in watches]}
     for watch in filter(None, map(watch_of, django_connections())):

@@ -15,6 +15,8 @@ SQLALCHEMY_COMMITS = ("commit", "commit_twophase")
 #: The execution option that names a replica's primary engine, or is None for a separate database.
 REPLICA_OF = "leasehold_replica_of"
 ROLLBACK_ONLY: weakref.WeakSet[Any] = weakref.WeakSet()
+#: The connections and sessions whose fenced transaction keeps the locks of its work.
+FENCED: weakref.WeakSet[Any] = weakref.WeakSet()
 
 
 def mark_rollback_only(connection: Any) -> None:
@@ -155,6 +157,9 @@ class SqlalchemyAdapter(Adapter):
                     "and let the session choose it. For a separate database, set it to None.",
                 )
 
+        for user in (self._sync_link, self._sync_proxy):
+            FENCED.add(user)
+            self._guards.callback(FENCED.discard, user)
         self._listen(self._sync_link, SQLALCHEMY_COMMITS, on_commit)
         if self._is_session:
             self._listen(self._sync_proxy, ["before_commit"], before_commit)

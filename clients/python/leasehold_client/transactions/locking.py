@@ -53,7 +53,7 @@ def lock_for_transaction(
     if rejected := options.keys() - allowed:
         raise TypeError(message_of("bad-option", detail=min(rejected)))
     fields = acquire_fields(**options)
-    request, seconds = LockRequest(fields, bool(fail_on_deadlock)), wait_in_seconds(wait)
+    request, seconds = LockRequest(fields, bool(fail_on_deadlock)), wait_in_seconds(wait, keys)
     for key in ids + keys:
         transport, request = calls.prepare(key, request, seconds, cancel)
         kept_lock(transport, key, None)

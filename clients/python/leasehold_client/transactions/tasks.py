@@ -8,13 +8,22 @@ from typing import Any
 
 from ..block_stack import caller, open_blocks, shares_locks
 from ..errors import closed_during_wait, not_acquired
-from ..steps import Backoff, Steps, started
-from ..system import now
+from ..steps import Backoff, Steps, Wait, started
+from ..system import now, process_id
 from ..transport import Transport
 from ..wishes import Fields
-from .ambient import Loan, context_watches, kept_lock, kept_locks, transaction_mutex
+from .ambient import (
+    LAZY_KEEPERS,
+    Loan,
+    context_watches,
+    kept_lock,
+    kept_locks,
+    lazy_keepers,
+    transaction_mutex,
+)
 
 MAX_POLL_INTERVAL = 0.05  # seconds
+RELEASE_TIMEOUT = 5.0  # seconds to wait until an ended transaction has released a key
 NON_EXCLUSIVE_FIELDS = ("shared", "slots", "stored_slots")
 
 
@@ -43,6 +52,12 @@ class TaskTurn:
         """Waits for this request's turn or the transaction's end. Returns the time that is left."""
         until, left = math.inf if seconds is None else now() + seconds, seconds
         backoff, close_count = Backoff(MAX_POLL_INTERVAL), self._transport.close_count
+        for watch in lazy_keepers(self._keys) if LAZY_KEEPERS else ():
+            if watch.is_over() and watch.process_id == process_id():
+                watch.finish()  # otherwise `wait=0` could fail right after the caller's own commit
+                released = Wait(now() + RELEASE_TIMEOUT, signal=watch.releasing.done)
+                released.close_count = close_count
+                yield released
         while context_watches() and not self._try_begin():
             if now() >= until:
                 raise not_acquired(self._keys[0], seconds, {})
