@@ -59,8 +59,7 @@ async fn only_another_server_starts_a_quarantine() {
 async fn a_failover_is_noticed_on_an_open_connection() {
     for options in both() {
         let server = options.start();
-        let url = format!("{}?timeout=30s", server.url());
-        let [updates, inserts, holds] = [(); 3].map(|()| client(&url));
+        let [updates, inserts, holds] = [(); 3].map(|()| client(&server.url()));
         // The first locks open the connections that the later ones use.
         for _ in 0..3 {
             for client in [&inserts, &updates] {
