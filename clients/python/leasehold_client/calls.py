@@ -196,7 +196,9 @@ class Calls:
                 reject_nested_lock(transport, key, request)
             if (task := BLOCKING_TASK.get()) is not None:
                 reject_blocked_loop(transport, [key], request.fields, task)
-        if not request.within and ((kept := kept_locks(transport)) or open_blocks()):
+        if not request.within and (
+            (kept := kept_locks(transport, newest=MAX_ENCLOSING_HOLDS)) or open_blocks()
+        ):
             within = (*[(it.key, it._handle) for it in kept], *enclosing_holds(transport))
             request = request._replace(within=within[-MAX_ENCLOSING_HOLDS:])
         return transport, request

@@ -172,7 +172,7 @@ class Mutex:
         claim.end(error)
 
     def _new_claim(self) -> MutexClaim:
-        if any(it.key == self.key for it in kept_locks(self._calls.transport())):
+        if kept_locks(self._calls.transport(), self.key):
             return MutexClaim(threading.Lock())  # the caller's transaction has kept the local lock
         return MutexClaim(self._locks.setdefault(process_id(), threading.Lock()))
 

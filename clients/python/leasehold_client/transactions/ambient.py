@@ -7,6 +7,7 @@ from __future__ import annotations
 import contextlib
 import contextvars
 import functools
+import itertools
 import sys
 import threading
 import weakref
@@ -463,30 +464,39 @@ def keep_lock(
     return kept
 
 
-def kept_locks(transport: Transport) -> list[KeptLock]:
-    """Returns the locks in this store that the caller's transactions keep, and no hold uses."""
+def kept_locks(
+    transport: Transport, key: str | None = None, newest: int | None = None
+) -> list[KeptLock]:
+    """Returns the locks in this store that the caller's transactions keep, and no hold uses.
+    A batch may keep thousands, so `key` and `newest` avoid checking all of them."""
     watches = [*inherited_watches(), *lazy_watches()]
-    locks = {it: None for watch in watches for it in list(watch.locks)}
+    locks: dict[KeptLock, None] = {}
+    for keeper in watches:
+        locks.update(keeper.locks)
     own = {*watches, *[watch_of(it.django_connection) for it in watches]}
     for watch in filter(None, map(watch_of, django_connections())):
         watch.end_in_test()  # an `atomic` block without a savepoint exits unnoticed
         locks.update(watch.locks)
         own.add(watch)
-    return [
+    if not locks:
+        return []
+    usable = (
         it
-        for it in locks
-        if it.loan is None
+        for it in reversed(locks)
+        if (key is None or it.key == key)
+        and it.loan is None
         and own.issuperset(it.savepoints)
         and it.process is this_process()
         and shares_locks(it._transport, transport)
         and it._handle.remaining() > 0.0
-    ]
+    )
+    return list(itertools.islice(usable, newest))[::-1]
 
 
 def kept_lock(transport: Transport, key: str, fields: Fields | None) -> KeptLock | None:
     """Returns the kept lock that a request can use. Raises Nested if the request would wait for it
     instead. `fields` is None if the request is not for a plain lock."""
-    locks = [it for it in kept_locks(transport) if it.key == key]
+    locks = kept_locks(transport, key)
     if usable := next((it for it in locks if it.serves(fields)), None):
         return usable
     if locks and not (fields and (fields.get("slots") or fields.get("stored_slots"))):

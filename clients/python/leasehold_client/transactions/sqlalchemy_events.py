@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 import sys
 import weakref
@@ -26,37 +27,43 @@ SESSION_WATCHES: weakref.WeakKeyDictionary[Any, SessionWatch] = weakref.WeakKeyD
 CONNECTION_SESSIONS: weakref.WeakKeyDictionary[Any, weakref.ref[Any]] = weakref.WeakKeyDictionary()
 
 
-def watch_sqlalchemy() -> bool:
+def watch_sqlalchemy(*, is_importing: bool = False) -> bool:
     """Adds the listeners if the program has imported SQLAlchemy 2, and returns whether it has."""
     core: Any = sys.modules.get("sqlalchemy")
     # The version is missing while another thread is importing the package.
     if core is None or str(getattr(core, "__version__", "0.")).startswith(("0.", "1.")):
         return False
-    with watch_mutex():
-        if "core" not in WATCHED_MODULES:
-            WATCHED_MODULES.add("core")
-            listen = core.event.listen
-            listen(core.Engine, "after_cursor_execute", on_statement)
-            for name in ("commit", "prepare_twophase"):
-                listen(core.Engine, name, check_kept_locks)
-            for name in ("commit", "commit_twophase", "rollback", "rollback_twophase"):
-                listen(core.Engine, name, on_connection_ending)
-            listen(core.Pool, "reset", on_pool_reset)
-            listen(core.Pool, "invalidate", on_pool_invalidate)
-        orm: Any = sys.modules.get("sqlalchemy.orm")
-        if "orm" not in WATCHED_MODULES and hasattr(orm, "Session"):
-            WATCHED_MODULES.add("orm")
-            listen = core.event.listen
-            # `do_orm_execute` would be simpler, but any listener for it changes how queries run.
-            for name in ("after_transaction_create", "after_attach"):
-                listen(orm.Session, name, on_session_use)
-            listen(orm.Session, "before_flush", on_flush)
-            listen(orm.Session, "after_begin", on_session_connect)
-            listen(orm.Session, "after_flush_postexec", on_flushed)
-            listen(orm.Session, "after_transaction_end", on_session_end)
-            for name in ("load", "refresh"):
-                listen(orm.Mapper, name, on_object_load)
+    # An import needs no mutex, and must not create one that gevent has not patched yet.
+    with contextlib.nullcontext() if is_importing else watch_mutex():
+        add_listeners(core)
     return True
+
+
+def add_listeners(core: Any) -> None:
+    """Adds only one listener per event, because a second one could break a call to the first."""
+    if "core" not in WATCHED_MODULES:
+        WATCHED_MODULES.add("core")
+        listen = core.event.listen
+        listen(core.Engine, "after_cursor_execute", on_statement)
+        listen(core.Engine, "commit", on_commit)
+        listen(core.Engine, "prepare_twophase", check_kept_locks)
+        for name in ("commit_twophase", "rollback", "rollback_twophase"):
+            listen(core.Engine, name, on_connection_ending)
+        listen(core.Pool, "reset", on_pool_reset)
+        listen(core.Pool, "invalidate", on_pool_invalidate)
+    orm: Any = sys.modules.get("sqlalchemy.orm")
+    if "orm" not in WATCHED_MODULES and hasattr(orm, "Session"):
+        WATCHED_MODULES.add("orm")
+        listen = core.event.listen
+        # `do_orm_execute` would be simpler, but any listener for it changes how queries run.
+        for name in ("after_transaction_create", "after_attach"):
+            listen(orm.Session, name, on_session_use)
+        listen(orm.Session, "before_flush", on_flush)
+        listen(orm.Session, "after_begin", on_session_connect)
+        listen(orm.Session, "after_flush_postexec", on_flushed)
+        listen(orm.Session, "after_transaction_end", on_session_end)
+        for name in ("load", "refresh"):
+            listen(orm.Mapper, name, on_object_load)
 
 
 def is_autocommit(connection: Any) -> bool:
@@ -69,18 +76,31 @@ def is_autocommit(connection: Any) -> bool:
     return getattr(connection.connection.dbapi_connection, "autocommit", None) is True
 
 
+def is_read(connection: Any, statement: Any) -> bool:
+    """`exec_driver_sql` accepts whatever the driver does, such as bytes or psycopg's `SQL`."""
+    if not isinstance(statement, str):
+        try:
+            if isinstance(statement, bytes):
+                statement = statement.decode("latin-1")
+            else:
+                statement = statement.as_string(connection.connection.driver_connection)
+        except Exception:  # the drivers share no base class
+            return False
+    return re.match(READ_STATEMENT, statement) is not None
+
+
 def connection_watch(connection: Any) -> ConnectionWatch | None:
     is_usable = not (connection.closed or connection.invalidated)
     watch = connection.info.get(WATCH_KEY) if is_usable else None
     return None if watch is None or watch.is_over() else watch
 
 
-def on_statement(connection: Any, _cursor: object, statement: str, *_: object) -> None:
+def on_statement(connection: Any, _cursor: object, statement: object, *_: object) -> None:
     if (session := CONNECTION_SESSIONS.get(connection)) is not None:
         on_session_use(session())
     if not connection.in_transaction() or connection in FENCED or connection in ROLLBACK_ONLY:
         return
-    is_write = not (re.match(READ_STATEMENT, statement) or is_autocommit(connection))
+    is_write = not (is_read(connection, statement) or is_autocommit(connection))
     if (watch := connection_watch(connection)) is None and is_write:
         watch = connection.info[WATCH_KEY] = ConnectionWatch(connection)
     if watch is not None:
@@ -100,6 +120,11 @@ def check_kept_locks(connection: Any, *_: object) -> None:
 def on_connection_ending(connection: Any, *_: object) -> None:
     if (watch := connection_watch(connection)) is not None:
         watch.expect_end()
+
+
+def on_commit(connection: Any) -> None:
+    check_kept_locks(connection)
+    on_connection_ending(connection)
 
 
 def on_pool_reset(driver: Any, record: Any, _state: object) -> None:
@@ -170,3 +195,8 @@ def end_watch(watch: SessionWatch | ConnectionWatch | None) -> None:
         watch.finish()
         if running_task() is None:
             run(watch.settle())
+
+
+# Adding a listener makes a query fail if another thread is inside a listener for the same event.
+# Imports usually precede those threads, whereas the first client may be created in a request.
+watch_sqlalchemy(is_importing=True)

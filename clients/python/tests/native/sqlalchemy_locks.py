@@ -14,9 +14,12 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from unittest import mock
 
+import psycopg.sql
+import psycopg2.sql
 import sqlalchemy
 from leasehold_client import Lost, Nested, NotAcquired, mark_rollback_only
 from leasehold_client.transactions import ambient
+from leasehold_client.transport import MAX_ENCLOSING_HOLDS
 from sqlalchemy import select, text
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session
@@ -334,6 +337,18 @@ class Postgres(Sqlite):
             query(link, f"WITH changed AS ({WRITE} RETURNING n) SELECT * FROM changed")
         self.assertTrue(self.is_locked())
 
+    def test_a_statement_need_not_be_a_string(self) -> None:
+        for driver in (psycopg, psycopg2):
+            engine = sqlalchemy.create_engine(self.url(f"postgresql+{driver.__name__}"))
+            self.addCleanup(engine.dispose)
+            for wrap in (str.encode, driver.sql.SQL):
+                with engine.begin() as link:
+                    for sql in (READ, WRITE):
+                        with self.lock():
+                            link.exec_driver_sql(wrap(sql))
+                        self.assertEqual(self.is_locked(), sql == WRITE)
+        self.assertEqual(self.count(), 4)
+
     def test_a_failed_commit_releases_the_lock(self) -> None:
         for user in (self.session(), self.link()):
             with self.lock():
@@ -417,6 +432,34 @@ class Mysql(Engines):
     test_each_end = Sqlite.test_each_end_of_a_transaction_releases_the_lock
 
 
+class ManyLocks(Engines):
+    server = "sqlite"
+
+    def test_a_new_lock_does_not_check_every_kept_lock(self) -> None:
+        session = self.session()
+        for number in range(MAX_ENCLOSING_HOLDS * 2):
+            with self.client.lock(f"{self.key}/{number}"):
+                session.add(Counter(id=number + 2))
+        with mock.patch.object(ambient, "shares_locks", wraps=ambient.shares_locks) as check:
+            self.change(session)
+        self.assertLessEqual(check.call_count, MAX_ENCLOSING_HOLDS)
+        self.client.acquire(f"{self.key}/0", wait=0).release()  # the oldest can still be retaken
+
+
+CLIENT_DURING_QUERY = """
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from sqlalchemy import Engine, create_engine, event
+from leasehold_client import Client
+
+@event.listens_for(Engine, "after_cursor_execute")
+def trace(*_):
+    with ThreadPoolExecutor(1) as pool:
+        pool.submit(Client, sys.argv[1]).result().close()
+
+with create_engine("sqlite://").connect() as link:
+    link.exec_driver_sql("SELECT 1")
+"""
 LATE_CLIENT = """
 import sys
 from leasehold_client import Client
@@ -441,6 +484,9 @@ with orm.Session(create_engine(sys.argv[3], poolclass=NullPool)) as db:
 
 class Imports(Engines):
     server = "sqlite"
+
+    def test_a_new_client_does_not_break_a_running_query(self) -> None:
+        subprocess.run([sys.executable, "-c", CLIENT_DURING_QUERY, os.environ["STORE"]], check=True)
 
     def test_a_session_may_begin_before_the_listeners_exist(self) -> None:
         arguments = [os.environ["STORE"], self.key, self.url()]
