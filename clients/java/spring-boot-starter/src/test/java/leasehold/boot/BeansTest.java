@@ -143,9 +143,7 @@ class BeansTest {
         }
         Thread thread = Thread.currentThread();
         ClassLoader usual = thread.getContextClassLoader();
-        // Closing the loader would close the jars that the JVM has cached, while other tests read them.
-        var loader = new URLClassLoader(needed.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
-        try {
+        try (var loader = new URLClassLoader(needed.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
             thread.setContextClassLoader(loader);
             Object application = loader.loadClass(Bare.class.getName()).getConstructor().newInstance();
             assertThat(((Callable<?>) application).call()).isEqualTo("bare");

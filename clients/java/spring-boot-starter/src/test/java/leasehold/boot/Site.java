@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,6 +36,11 @@ import org.springframework.util.FileSystemUtils;
 
 /** The things of one test: a store, applications, and a client that stands for another instance. */
 final class Site implements AutoCloseable {
+    static {
+        // Closing a class loader would otherwise close the JVM's cached jars while other tests read them.
+        URLConnection.setDefaultUseCaches("jar", false);
+    }
+
     /** The limit of each wait for an event. It is long, because the machine may be saturated. */
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
