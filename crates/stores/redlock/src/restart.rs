@@ -1,9 +1,9 @@
 //! Decides how long a server abstains from voting because it may have lost votes in a restart.
 //!
 //! The `quarantine` option sets that time explicitly. Otherwise, a server that does not sync every
-//! write abstains until it has been running for [`DEFAULT_QUARANTINE`], or only briefly if all servers
-//! have just started. A restart closes every connection, so each connection reads the uptime only
-//! once.
+//! write abstains until it has been running for [`DEFAULT_QUARANTINE`], or only briefly if
+//! all servers have just started and none has seen an earlier run of another. A restart closes every
+//! connection, so each connection reads the uptime only once.
 
 use std::sync::{Arc, LazyLock, Weak};
 use std::time::Duration;
@@ -24,8 +24,17 @@ const DEFAULT_QUARANTINE: Duration = Duration::from_secs(30);
 /// this is long enough for a connected holder to learn of its loss.
 pub(super) const BRIEF_QUARANTINE: Duration = Duration::from_secs(2);
 const MAX_START_SPREAD: Duration = Duration::from_secs(10);
+const START_MARKER: &str = "leasehold:{start}:servers";
 
 static UPTIME: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("scripts/uptime.lua")));
+static FIRST_START: LazyLock<Script> =
+    LazyLock::new(|| Script::new(include_str!("scripts/first_start.lua")));
+
+/// One run of a server, from its start.
+struct Run {
+    uptime: Duration,
+    id: String,
+}
 
 /// One server's quarantine, as its latest connection found it.
 #[derive(Debug, Default)]
@@ -69,30 +78,50 @@ impl RestartGuard {
 }
 
 async fn read_end(live: &Live, all: &[Arc<Connection>]) -> Result<Moment, Failure> {
-    let Some(own) = uptime(live).await?.filter(|uptime| *uptime < DEFAULT_QUARANTINE) else {
+    let Some(own) = current_run(live).await?.filter(|run| run.uptime < DEFAULT_QUARANTINE) else {
         return Ok(Moment::ORIGIN);
     };
-    let each = join_all(all.iter().map(|server| server.request(async |live| uptime(&live).await)));
-    let uptimes: Option<Vec<_>> = each.await.into_iter().map(|uptime| uptime.ok()?).collect();
-    let range = uptimes.and_then(|each| Some((*each.iter().min()?, *each.iter().max()?)));
-    let left = match range {
-        Some((newest, oldest)) if oldest <= newest + MAX_START_SPREAD => {
-            BRIEF_QUARANTINE.saturating_sub(newest)
-        }
-        _ => DEFAULT_QUARANTINE.saturating_sub(own),
+    let left = match time_since_common_start(all).await {
+        Some(time) => BRIEF_QUARANTINE.saturating_sub(time),
+        None => DEFAULT_QUARANTINE.saturating_sub(own.uptime),
     };
     Ok(if left.is_zero() { Moment::ORIGIN } else { clock::now() + left })
 }
 
+/// Returns the newest server's uptime if all servers started together.
+///
+/// Uptimes cannot show that a server has restarted within its first seconds. Each server therefore
+/// records the first runs that a client saw, before any of their votes counts.
+async fn time_since_common_start(all: &[Arc<Connection>]) -> Option<Duration> {
+    let runs = all.iter().map(|server| server.request(async |live| current_run(&live).await));
+    let runs: Option<Vec<_>> = join_all(runs).await.into_iter().map(|run| run.ok()?).collect();
+    let (uptimes, mut ids): (Vec<_>, Vec<_>) =
+        runs?.into_iter().map(|run| (run.uptime, run.id)).unzip();
+    let newest = *uptimes.iter().min()?;
+    if uptimes.iter().any(|uptime| *uptime > newest + MAX_START_SPREAD) {
+        return None;
+    }
+    ids.sort_unstable();
+    let ids = ids.join(" ");
+    let checks =
+        all.iter().map(|server| server.request(async |live| is_first_start(&live, &ids).await));
+    join_all(checks).await.iter().all(|it| matches!(it, Ok(true))).then_some(newest)
+}
+
+async fn is_first_start(live: &Live, run_ids: &str) -> Result<bool, Failure> {
+    decode(live.wire.run(&FIRST_START, &[START_MARKER], &[run_ids]).await?)
+}
+
 /// Returns `None` if the server does not say, or if it has just started and cannot have lost votes.
-async fn uptime(live: &Live) -> Result<Option<Duration>, Failure> {
-    let found: Option<(u64, bool)> = decode(live.wire.run(&UPTIME, &[""; 0], &[""; 0]).await?)?;
-    let Some((seconds, may_sync)) = found else { return Ok(None) };
+async fn current_run(live: &Live) -> Result<Option<Run>, Failure> {
+    let found: Option<(u64, String, bool)> =
+        decode(live.wire.run(&UPTIME, &[""; 0], &[""; 0]).await?)?;
+    let Some((seconds, id, may_sync)) = found else { return Ok(None) };
     // The uptime is a difference of whole seconds, so it may be a second too high.
     let uptime = Duration::from_secs(seconds.saturating_sub(1));
     // Only a server that has just started is worth another round trip.
     let is_safe = may_sync && uptime < DEFAULT_QUARANTINE && live.wire.syncs_every_write().await?;
-    Ok((!is_safe).then_some(uptime))
+    Ok((!is_safe).then_some(Run { uptime, id }))
 }
 
 fn left(end: Moment, now: Moment) -> Option<Duration> {

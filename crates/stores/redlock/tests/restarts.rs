@@ -67,6 +67,19 @@ async fn servers_that_start_together_abstain_only_briefly() {
     tokio::time::timeout(Duration::from_secs(20), held.lost()).await.unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_early_restart_is_not_taken_for_a_common_start() {
+    let servers = Redis::options().config("appendonly", "no").start_quorum(3);
+    let url = format!("{}?timeout=10s", servers.url());
+    let try_lock =
+        async |key: &str| Client::open(&url).unwrap().mutex(key).unwrap().try_lock().await;
+    assert!(try_lock("before").await.unwrap().is_some());
+    servers[0].restart(Memory::Lost);
+    servers[1].restart(Memory::Lost);
+    let error = try_lock("after").await.expect_err("two servers abstain");
+    assert!(votes(&error).iter().any(|(_, vote)| matches!(vote, Vote::Quarantined(_))));
+}
+
 async fn until_renewed(guard: &Guard) {
     let before = guard.deadline();
     until("it is renewed or lost", || guard.deadline() > before || guard.check().is_err()).await;
