@@ -70,9 +70,11 @@ def is_future(done: object, module: str) -> bool:
 
 
 def returned_futures(done: Any, *modules: str) -> list[Any]:
-    """Returns the futures if the result is one, or is a list or tuple with nothing else in it."""
+    """Returns the futures if the result is one, or is a list or tuple of futures and Nones."""
     items = done if type(done) in (list, tuple) else [done]
-    return list(items) if all(any(is_future(it, at) for at in modules) for it in items) else []
+    if all(it is None or any(is_future(it, at) for at in modules) for it in items):
+        return [it for it in items if it is not None]
+    return []
 
 
 def require_finished(key: str, done: Any, raises: bool = True) -> Any:

@@ -72,6 +72,10 @@ class FuturesTest(SiteTest):
             self.assertTrue(started[1].result(0))
         self.assertTrue(self.first.locked(str)(submit)("list")[1].result(0))
 
+    def test_a_list_of_futures_may_skip_an_item(self) -> None:
+        submit = self.first.locked(str)(lambda k: [None, self.pool.submit(self.is_locked_later, k)])
+        self.assertTrue(submit("skipped")[1].result(0))
+
     def test_a_blocking_call_rejects_a_list_of_tasks(self) -> None:
         async def main() -> None:
             tasks = [asyncio.create_task(asyncio.sleep(0))]
