@@ -23,6 +23,7 @@ from .transactions.ambient import (
     keep_lock,
     open_transactions,
     transaction_mutex,
+    uses_transactions,
 )
 from .transactions.sqlalchemy_events import watch_sqlalchemy
 from .transactions.sqlalchemy_watch import changed_under, note_acquisition, watch_mutex
@@ -304,7 +305,7 @@ class Held:
 
     def _keep_until_commit(self) -> bool:
         """Hands the locks to the surrounding transactions, and returns whether there are any."""
-        if not self._until_commit or self._is_over() or self._is_recalled:
+        if not (self._until_commit and uses_transactions()) or self._is_over() or self._is_recalled:
             return False
         with transaction_mutex():
             transactions = open_transactions()

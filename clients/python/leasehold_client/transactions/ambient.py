@@ -46,6 +46,12 @@ LAZY_TRANSACTIONS = contextvars.ContextVar("lazy_transactions", default=())
 LAZY_KEEPERS: set[Any] = set()
 
 
+def uses_transactions() -> bool:
+    """Whether the process may have a transaction that keeps locks. If not, a lock skips the search
+    for one, which would take a fifth of its time."""
+    return TransactionWatch.has_existed or "django.db" in sys.modules
+
+
 def django_connections() -> list[Any]:
     """Returns this thread's Django connections, without importing Django or connecting."""
     connections = getattr(sys.modules.get("django.db"), "connections", None)
@@ -135,6 +141,8 @@ def in_django_transaction(connection: Any) -> bool:
 
 def open_transactions() -> list[TransactionWatch]:
     """Returns the transactions that the calling thread or task is in."""
+    if not uses_transactions():
+        return []
     connections = filter(in_django_transaction, django_connections())
     return [*inherited_watches(), *[watch_of(it) or DjangoWatch(it) for it in connections]]
 
@@ -289,8 +297,11 @@ class TransactionWatch:
     reads_snapshot = False
     #: The connection, if this is a fenced transaction in Django.
     django_connection: Any = None
+    #: Whether the process has created any watch.
+    has_existed = False
 
     def __init__(self) -> None:
+        TransactionWatch.has_existed = True
         #: An ordered set.
         self.locks: dict[KeptLock, None] = {}
         #: The `TaskTurn` of each request that the work has made.
@@ -469,6 +480,8 @@ def kept_locks(
 ) -> list[KeptLock]:
     """Returns the locks in this store that the caller's transactions keep, and no hold uses.
     A batch may keep thousands, so `key` and `newest` avoid checking all of them."""
+    if not uses_transactions():
+        return []
     watches = [*inherited_watches(), *lazy_watches()]
     locks: dict[KeptLock, None] = {}
     for keeper in watches:

@@ -20,6 +20,7 @@ from .ambient import (
     kept_locks,
     lazy_keepers,
     transaction_mutex,
+    uses_transactions,
 )
 
 MAX_POLL_INTERVAL = 0.05  # seconds
@@ -50,6 +51,8 @@ class TaskTurn:
 
     def wait(self, seconds: float | None) -> Steps[float | None]:
         """Waits for this request's turn or the transaction's end. Returns the time that is left."""
+        if not uses_transactions():
+            return seconds
         until, left = math.inf if seconds is None else now() + seconds, seconds
         backoff, close_count = Backoff(MAX_POLL_INTERVAL), self._transport.close_count
         for watch in lazy_keepers(self._keys) if LAZY_KEEPERS else ():
@@ -71,6 +74,8 @@ class TaskTurn:
 
     def borrow(self, key: str, fields: Fields | None) -> Loan | None:
         """Takes the kept lock, if any, so that the transaction's end no longer releases it."""
+        if not uses_transactions():
+            return None
         with transaction_mutex():
             if (kept := kept_lock(self._transport, key, fields)) is None:
                 return None
