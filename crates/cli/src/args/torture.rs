@@ -20,7 +20,7 @@ use crate::exit;
 /// idempotency keys, jobs, rate limits, freezes and partitions. For these, the test checks that
 /// completed work never runs again, frozen keys are not granted, and rate limits neither exceed
 /// their rate nor stop granting permits. It also sends late renewals and stale writes, which the
-/// store must reject. Some processes are gateways, which listen on 127.0.0.1 without authentication
+/// store must reject. Some processes are gateways, which listen on 127.0.0.1 with a random token
 /// and can only reach the test's keys.
 ///
 /// Exclusive holders also increment a counter in a file. The file accepts stale writes from paused
