@@ -91,8 +91,12 @@ def record_block(held: Any, runner: Any, options: dict[str, Any] | None) -> None
 
 def push_block(block: EnclosingBlock) -> None:
     # An open reentrant block stays even after `close`, so that re-entering it fails.
-    kept = [it for it in BLOCK_STACK.get() if not has_ended(it)]
-    BLOCK_STACK.set((*[it for it in kept if not it[1]._is_released or it[1]._entries], block))
+    kept = [
+        it
+        for it in BLOCK_STACK.get()
+        if (not it[1]._is_released or it[1]._entries) and not has_ended(it)
+    ]
+    BLOCK_STACK.set((*kept, block))
 
 
 def reject_nested_lock(transport: Transport, key: str, request: LockRequest) -> None:

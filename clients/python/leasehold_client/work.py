@@ -35,6 +35,8 @@ if TYPE_CHECKING:
 
 #: Types that do their work when consumed, not when created.
 LAZY = (Generator, AsyncGenerator, map, filter, contextlib._GeneratorContextManagerBase)
+#: The usual results, which skip the checks for unfinished work.
+FINISHED_TYPES = (type(None), dict, str, int, bool, float, bytes)
 NO_KEY = (
     "a decorator was used without a key, so the function never runs. Pass a key, as in "
     '@client.locked("key").'
@@ -80,6 +82,8 @@ def returned_futures(done: Any, *modules: str) -> list[Any]:
 def require_finished(key: str, done: Any, raises: bool = True) -> Any:
     """Like `require_started`, but also waits for futures. With `raises`, the first exception
     propagates once all have finished, so that the work is not recorded as done."""
+    if type(done) in FINISHED_TYPES:
+        return done
     futures = returned_futures(require_started(key, done), "concurrent.futures")
     for future in futures:
         with contextlib.suppress(Exception):
@@ -91,6 +95,8 @@ def require_finished(key: str, done: Any, raises: bool = True) -> Any:
 
 async def require_finished_async(key: str, done: Any, raises: bool = True) -> Any:
     """Async version of `require_finished`."""
+    if type(done) in FINISHED_TYPES:
+        return done
     require_started(key, done, True)
     if futures := returned_futures(done, "asyncio", "concurrent.futures"):
         import asyncio

@@ -57,7 +57,9 @@ def reject_unformatted(
 ) -> None:
     """Rejects a key function's result if a placeholder names a parameter of one of `functions`.
     Text that came from an argument is data, even if it looks like a placeholder."""
-    for found in re.finditer(PLACEHOLDER, key) if isinstance(key, str) else ():
+    if not (isinstance(key, str) and ("{" in key or "%" in key or "<" in key)):
+        return
+    for found in re.finditer(PLACEHOLDER, key):
         names = {it.name for function in functions for it in parameters_of(function)}
         is_data = any(type(it) is str and found[0] in it for it in arguments)
         if (name := found[1] or found[3] or found[4]) in names and not is_data:

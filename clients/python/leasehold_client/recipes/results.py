@@ -8,7 +8,14 @@ from typing import Any
 from ..errors import NoResult
 from ..generated.constants import MAX_RESULT_BYTES
 from ..wishes import Serializer
-from .typed_values import as_builtin, compact_json, join_value, parse_json, split_value
+from .typed_values import (
+    as_builtin,
+    compact_json,
+    is_plain_json,
+    join_value,
+    parse_json,
+    split_value,
+)
 
 #: Starts a typed result's first line, followed by the format version, language and types.
 TYPED_RESULT = "leasehold-result/"
@@ -69,8 +76,9 @@ class ResultCodec:
         if self._serializer is not None:
             return self._serializer.dumps(value)
         try:
-            if len(text := compact_json(value)) > MAX_RESULT_BYTES:
-                return text  # `encode` rejects it
+            # `encode` rejects a result that is too large.
+            if len(text := compact_json(value)) > MAX_RESULT_BYTES or is_plain_json(value):
+                return text
         except TypeError:
             return typed_text(value)
         try:

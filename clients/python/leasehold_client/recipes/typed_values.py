@@ -17,6 +17,7 @@ from typing import Any, get_origin
 
 from .web_responses import join_response, split_response, web_framework_of
 
+SCALAR_TYPES = (str, int, float, bool, type(None))
 COLLECTION_TYPES: dict[str, Any] = {it.__name__: it for it in (list, tuple, set, frozenset)}
 DICT_TYPES: dict[str, Any] = {it.__name__: it for it in (dict, OrderedDict, Counter)}
 
@@ -121,14 +122,21 @@ def loaded_class(name: str) -> Any:
     raise KeyError(name)
 
 
+def is_plain_json(value: Any) -> bool:
+    """Whether parsing the value's JSON gives the same types. A subclass of a built-in type would
+    lose its methods and its attributes."""
+    if type(value) is dict:
+        return {str}.issuperset(map(type, value)) and all(map(is_plain_json, value.values()))
+    return all(map(is_plain_json, value)) if type(value) is list else type(value) in SCALAR_TYPES
+
+
 def split_value(value: Any) -> tuple[Any, Any]:
     """Returns the plain value and its types."""
+    if type(value) in SCALAR_TYPES:
+        return value, 0
     if (family := class_family(type(value))) is not None:
         plain, *details = split_instance(family, value)
         return plain, [family, f"{type(value).__module__}:{type(value).__qualname__}", *details]
-    # A subclass of a built-in type would lose its methods and its attributes.
-    if value is None or type(value) in (str, int, float, bool):
-        return value, 0
     if type(value) in DICT_TYPES.values():
         keys, key_types = split_items(map(split_key, value))
         items, types = split_items(map(split_value, value.values()))

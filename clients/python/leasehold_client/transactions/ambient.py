@@ -184,7 +184,7 @@ def transaction_mutex() -> contextlib.AbstractContextManager[Any]:
 def reject_old_snapshot(keys: list[str]) -> None:
     """Under REPEATABLE READ, MySQL would silently overwrite what the previous holder committed
     after the snapshot. PostgreSQL rejects such a write."""
-    if any(it.may_have_snapshot() for it in open_transactions()):
+    if uses_transactions() and any(it.may_have_snapshot() for it in open_transactions()):
         error = TransactionError(
             f"did not lock {', '.join(map(repr, keys))}, because this MySQL transaction may read "
             "data from before the lock, which would lose updates. Lock all keys before its first "
@@ -207,7 +207,8 @@ def may_deadlock_lazily(keys: Iterable[str]) -> bool:
 
 def wait_in_seconds(wait: object, keys: Iterable[str] = ()) -> Any:
     if wait is DEFAULT_WAIT:
-        return WAIT_IN_TRANSACTION if open_transactions() or may_deadlock_lazily(keys) else None
+        may_deadlock = uses_transactions() and (open_transactions() or may_deadlock_lazily(keys))
+        return WAIT_IN_TRANSACTION if may_deadlock else None
     return in_seconds("wait", wait)
 
 

@@ -38,7 +38,7 @@ class TaskTurn:
         self, transport: Transport, keys: list[str], fields: Fields, is_kept: bool, is_pool: bool
     ) -> None:
         self._transport, self._keys, self._fields, self._is_kept = transport, keys, fields, is_kept
-        self._is_exclusive = not (is_pool or any(map(fields.get, NON_EXCLUSIVE_FIELDS)))
+        self._is_pool = is_pool
         self._loans: list[Loan] = []
 
     def __enter__(self) -> TaskTurn:
@@ -96,6 +96,9 @@ class TaskTurn:
                 watch.turns = [*filter(TaskTurn._is_active, watch.turns), self]
             return True
 
+    def _is_exclusive(self) -> bool:
+        return not (self._is_pool or any(map(self._fields.get, NON_EXCLUSIVE_FIELDS)))
+
     def _is_active(self) -> bool:
         return not (self._has_failed or (self.held and self.held._is_released))
 
@@ -106,7 +109,7 @@ class TaskTurn:
         if other._caller is self._caller or not other._is_active():
             return False
         # Slots and pool members take turns too, because transactions could keep all of them.
-        may_overlap = not (self._is_exclusive or other._is_exclusive) and (
+        may_overlap = not (self._is_exclusive() or other._is_exclusive()) and (
             (self._fields.get("shared") and other._fields.get("shared"))
             or not (self._is_kept or other._is_kept)
             or any(held is other.held for _, held, _ in open_blocks())
