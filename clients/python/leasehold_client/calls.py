@@ -19,7 +19,7 @@ from .block_stack import (
     reject_nested_job,
     reject_nested_lock,
 )
-from .errors import Invalid, NotAcquired, Unavailable, Unsupported
+from .errors import Invalid, NotAcquired, TransactionError, Unavailable, Unsupported
 from .generated.options import (
     acquire_all_fields,
     acquire_any_fields,
@@ -46,7 +46,7 @@ from .transactions.ambient import (
     wait_in_seconds,
     watch_django,
 )
-from .transactions.sqlalchemy_events import watch_sqlalchemy
+from .transactions.sqlalchemy_events import in_begin_block, watch_sqlalchemy
 from .transactions.tasks import TaskTurn
 from .transport import MAX_ENCLOSING_HOLDS, LockRequest, RateRequest, Terms, Transport
 from .wishes import (
@@ -358,6 +358,7 @@ class Calls:
             raise TypeError(f"`on_skip` must be a function, not {type(on_skip).__name__}")
         transport, _ = self.prepare(key, LockRequest(), seconds := wait_in_seconds(wait), cancel)
         reject_nested_job(transport, key)
+        reject_begin_block(key)
         # A call that does not wait skips a job whose run is waiting for the commit.
         runs = [it.key for it in kept_locks(transport) if isinstance(it, KeptRun)]
         if seconds != 0 or key not in runs:
@@ -436,6 +437,16 @@ class Calls:
             closing.abandon()
             raise
         yield from background().stop_when_idle()
+
+
+def reject_begin_block(key: str) -> None:
+    if in_begin_block():
+        error = TransactionError(
+            f"the job {key!r} would stay done if the surrounding SQLAlchemy transaction rolled "
+            "back. Begin the transaction inside the job's work instead."
+        )
+        error.problem = "open"
+        raise error
 
 
 def grant(transport: Transport, loan: Loan) -> Steps[Any]:

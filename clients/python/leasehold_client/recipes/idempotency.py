@@ -13,6 +13,7 @@ from ..mistakes.options import unknown_option
 from ..steps import Cancel, Steps
 from ..telemetry.spans import traced
 from ..transactions.ambient import kept_lock, open_transactions, wait_in_seconds
+from ..transactions.sqlalchemy_events import in_begin_block
 from ..transport import LockRequest
 from ..wishes import DEFAULT_TTL, DEFAULT_WAIT, Duration, Serializer, check_times, in_seconds
 from .results import ResultCodec
@@ -84,7 +85,7 @@ def reject_hidden_items(payload: Any) -> None:
 
 
 def reject_open_transaction(key: str) -> None:
-    if open_transactions():
+    if open_transactions() or in_begin_block():
         error = TransactionError(
             f"the id {key!r} would stay done if the surrounding transaction rolled back. If the "
             "work writes rows, pass `connection=connection` instead of opening that transaction, "

@@ -39,6 +39,17 @@ def watch_sqlalchemy(*, is_importing: bool = False) -> bool:
     return True
 
 
+def in_begin_block() -> bool:
+    """Whether the caller is inside a session's `begin()` or `begin_nested()`. A transaction that
+    began implicitly does not count, because the work of a job or an id may commit that itself."""
+    for watch in lazy_watches() if watch_sqlalchemy() else ():
+        session = watch.subject() if isinstance(watch, SessionWatch) else None
+        if session is not None and session not in FENCED and session.in_transaction():
+            if session.in_nested_transaction() or session.get_transaction().origin.name == "BEGIN":
+                return True
+    return False
+
+
 def add_listeners(core: Any) -> None:
     """Adds only one listener per event, because a second one could break a call to the first."""
     if "core" not in WATCHED_MODULES:

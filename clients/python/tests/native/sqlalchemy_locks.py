@@ -1,4 +1,4 @@
-"""Plain locks inside SQLAlchemy transactions that the application opened itself."""
+"""Plain locks, jobs and ids inside SQLAlchemy transactions that the application opened itself."""
 
 from __future__ import annotations
 
@@ -17,7 +17,14 @@ from unittest import mock
 import psycopg.sql
 import psycopg2.sql
 import sqlalchemy
-from leasehold_client import Lost, Nested, NotAcquired, mark_rollback_only
+from leasehold_client import (
+    JobFailed,
+    Lost,
+    Nested,
+    NotAcquired,
+    TransactionError,
+    mark_rollback_only,
+)
 from leasehold_client.transactions import ambient
 from leasehold_client.transport import MAX_ENCLOSING_HOLDS
 from sqlalchemy import select, text
@@ -430,6 +437,70 @@ class Mysql(Engines):
     server = "mysql"
     test_autocommit = Sqlite.test_autocommit_keeps_the_lock_only_until_the_flush
     test_each_end = Sqlite.test_each_end_of_a_transaction_releases_the_lock
+
+
+class RecordedWork(Engines):
+    server = "sqlite"
+
+    def job(self, work: Any) -> Any:
+        return self.client.run_job(f"{self.key}/job", lambda _: work(), version="1")
+
+    def id(self, work: Any, **options: Any) -> Any:
+        return self.client.run_idempotent(self.message, lambda _: work(), **options)
+
+    def test_a_begin_block_rejects_a_job_or_id_before_its_work(self) -> None:
+        work, session = mock.Mock(return_value=None), self.session()
+        for run in (self.job, self.id):
+            for begin in (session.begin, session.begin_nested):
+                with self.assertRaisesRegex(TransactionError, "stay done"), begin():
+                    run(work)
+                session.rollback()
+        work.assert_not_called()
+        self.job(work)
+        self.id(work)
+        self.assertEqual(work.call_count, 2)
+
+    def test_an_async_begin_block_rejects_an_id(self) -> None:
+        async def main() -> None:
+            async with AsyncSession() as session, session.begin():
+                await self.client.run_idempotent_async(self.message, lambda _: asyncio.sleep(0))
+
+        self.assertRaises(TransactionError, asyncio.run, main())
+
+    def test_the_work_may_commit_a_session_that_has_read(self) -> None:
+        session = self.session()
+        for run in (self.job, self.id) * 2:
+            query(session, READ)
+            run(lambda: (increment(session), session.commit())[1])
+        self.assertEqual(self.count(), 2)
+
+    def test_the_work_may_begin_its_own_transaction(self) -> None:
+        def work() -> None:
+            with Session(self.engine) as session, session.begin():
+                increment(session)
+
+        for run in (self.job, self.id) * 2:
+            run(work)
+        self.assertEqual(self.count(), 2)
+
+    def test_an_outside_effect_is_recorded_despite_a_rollback(self) -> None:
+        charge = mock.Mock(return_value=None)
+        for _ in range(2):
+            with self.session().begin() as transaction:
+                self.id(charge, outside_effect=True)
+                transaction.rollback()
+        charge.assert_called_once()
+
+    def test_another_threads_block_rejects_nothing(self) -> None:
+        with self.session().begin():
+            self.assertEqual(elsewhere(self.id, lambda: 7), 7)
+
+    def test_a_job_in_a_fenced_session_waits_for_the_commit(self) -> None:
+        session = self.session()
+        with self.assertRaises(ZeroDivisionError), self.client.transaction(self.key, session):
+            self.job(lambda: increment(session))
+            raise ZeroDivisionError
+        self.assertRaises(JobFailed, self.job, self.fail)
 
 
 class ManyLocks(Engines):
