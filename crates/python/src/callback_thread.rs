@@ -13,6 +13,7 @@ use parking_lot::{Condvar, Mutex};
 use pyo3::prelude::*;
 
 use crate::process::{is_forked, mark_in_use};
+use crate::shutdown;
 
 const MAX_QUEUED_LINES: usize = 10_000;
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -123,6 +124,7 @@ pub(crate) fn connect(interpreter: usize, logs: Py<PyAny>, with_debug: bool) {
     let mut interpreters = INTERPRETERS.lock();
     if interpreters.iter().all(|(known, _)| *known != interpreter) {
         interpreters.push((interpreter, logs));
+        shutdown::cancel();
         for callbacks in [&LOSS_THREAD, &LOG_THREAD] {
             callbacks.queue.lock().is_closed = false;
         }
@@ -143,6 +145,9 @@ pub(crate) fn disconnect(py: Python<'_>, interpreter: usize) {
     py.detach(|| {
         LOSS_THREAD.finish(is_last);
         LOG_THREAD.finish(is_last);
+        if is_last {
+            shutdown::begin();
+        }
     });
     // Dropping a function may run Python code, so release the lock first.
     let ended: Vec<_> =

@@ -13,6 +13,7 @@ mod engine;
 mod hold;
 mod process;
 mod releases;
+mod shutdown;
 mod values;
 
 use std::path::PathBuf;

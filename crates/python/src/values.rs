@@ -4,13 +4,20 @@ use std::time::Duration;
 
 use leasehold_binding::Problem;
 use pyo3::IntoPyObjectExt as _;
-use pyo3::exceptions::PyRuntimeError;
+use pyo3::exceptions::{PyRuntimeError, PySystemExit};
 use pyo3::prelude::*;
 use pyo3::types::PyDict;
 use serde_json::Value;
 
-/// Converts a problem to a client exception. Each interpreter has its own exception classes.
+use crate::shutdown::unless_exiting;
+
+/// Converts a problem to a client exception. During exit, a daemon thread gets `SystemExit`.
 pub(crate) fn to_exception(py: Python<'_>, problem: &Problem) -> PyErr {
+    unless_exiting(|| client_exception(py, problem)).unwrap_or_else(|| PySystemExit::new_err(()))
+}
+
+/// Each interpreter has its own exception classes.
+fn client_exception(py: Python<'_>, problem: &Problem) -> PyErr {
     let Ok(error_of) = py.import("leasehold_native").and_then(|it| it.getattr("error_of")) else {
         return PyRuntimeError::new_err(problem.detail.clone());
     };
