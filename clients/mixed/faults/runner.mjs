@@ -6,10 +6,10 @@ import { readFileSync } from "node:fs";
 
 const [module, addresses, call, key, script, given] = process.argv.slice(2);
 const leasehold = await import(module);
-const { ca, ttl, wait, owner } = JSON.parse(given);
+const { ca, ttl, wait, owner, response_timeout: timeout = 15 } = JSON.parse(given);
 const options = { ttl: `${ttl}s`, wait: wait * 1000, owner };
 const tls = ca && { ca: readFileSync(ca, "utf8") };
-const client = new leasehold.Client(addresses.split(","), { tls, responseTimeout: 15_000 });
+const client = new leasehold.Client(addresses.split(","), { tls, responseTimeout: timeout * 1000 });
 const OUTCOMES = {
   NotAcquired: "busy", InProgress: "busy", Unavailable: "unavailable", Superseded: "superseded",
   Lost: "lost", JobFailed: "failed",

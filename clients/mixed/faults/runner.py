@@ -10,7 +10,8 @@ import leasehold_client as leasehold
 
 addresses, call, key, script, options = *sys.argv[1:5], json.loads(sys.argv[5])
 tls = ssl.create_default_context(cafile=options.pop("ca")) if "ca" in options else None
-client = leasehold.Client(*addresses.split(","), tls=tls, response_timeout=15)
+timeout = options.pop("response_timeout", 15)
+client = leasehold.Client(*addresses.split(","), tls=tls, response_timeout=timeout)
 OUTCOMES = {
     leasehold.NotAcquired: "busy",
     leasehold.InProgress: "busy",

@@ -356,6 +356,44 @@ def lost_grant_of_a_waiter(scene):
     return without_leftovers(scene, client)
 
 
+def silent_grant(scene, is_waiter=False):
+    """The first grant never arrives, and its connection stays open. A retry must get it in time."""
+    fences = []
+
+    def rule(request):
+        response = request.forward()
+        if grant := grant_in(response):
+            fences.append(grant["fence"])
+            if len(fences) == 1:
+                time.sleep(PATIENCE)
+        return response
+
+    scene.proxy.rule = rule
+    holder = scene.rival() if is_waiter else None
+    # Python and Node allow a waiter's request five response timeouts.
+    client = scene.client(ttl=45, **{"wait": 80, "response_timeout": 3} if is_waiter else {})
+    if holder:
+        scene.until_waiting()
+        holder.finish()
+    outcome = without_leftovers(scene, client)
+    assert len(set(fences)) == 1, f"{outcome}, but only after the first grant had expired"
+    return outcome
+
+
+def job_due_soon(scene):
+    """The gateway delays its response for longer than two ordinary timeouts."""
+    due = []
+
+    def rule(request):
+        if request.verb in CLAIMS:
+            due.append(time.monotonic() + 32)
+            time.sleep(max(0, due[0] - time.monotonic()))
+        return request.forward()
+
+    scene.proxy.rule = rule
+    return without_leftovers(scene, scene.client(ttl=600))
+
+
 def four_crashes(scene):
     for _ in range(4):
         scene.client(scene.WAITS, ttl=TTL, wait=80, around=TWIN).began().kill()
@@ -445,6 +483,9 @@ SCENARIOS = {
     "lost grant, second address": partial(lost_grants, has_second_address=True),
     "four lost grants": partial(lost_grants, count=4),
     "lost grant after a wait": lost_grant_of_a_waiter,
+    "silent grant": silent_grant,
+    "silent grant after a wait": partial(silent_grant, is_waiter=True),
+    "job due soon": job_due_soon,
     "every grant lost": every_grant_lost,
     "four crashes of twins": four_crashes,
     "repeated request": repeated_request,

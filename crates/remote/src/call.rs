@@ -34,6 +34,8 @@ pub(crate) struct Call {
     /// How long the response may take beyond `wait`, as long as the gateway passes its health
     /// probes.
     pub(crate) timeout: Duration,
+    /// Replaces `timeout` once the request is in doubt.
+    pub(crate) resend_timeout: Option<Duration>,
     /// Whether it is safe to send the request again after it may have taken effect.
     pub(crate) is_repeatable: bool,
     is_in_doubt: AtomicBool,
@@ -56,6 +58,7 @@ impl Call {
             body: None,
             wait: Duration::ZERO,
             timeout: RESPONSE_TIMEOUT,
+            resend_timeout: None,
             is_repeatable: true,
             is_in_doubt: AtomicBool::new(false),
         }

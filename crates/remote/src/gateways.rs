@@ -159,7 +159,8 @@ impl Gateways {
                 (&self.all[index], call.wait.saturating_sub(clock::now().since(began)));
             let probe = if is_last { LAST_PROBE } else { PROBE };
             let exchange = |token, is_sent| exchange(pool, wait, token, is_sent);
-            let mut failure = match send_to(pool, (wait, call.timeout), probe, &exchange).await {
+            let limit = call.resend_timeout.filter(|_| call.is_in_doubt()).unwrap_or(call.timeout);
+            let mut failure = match send_to(pool, (wait, limit), probe, &exchange).await {
                 Ok(reply) => {
                     self.preferred.store(index, Relaxed);
                     self.has_responded.store(true, Relaxed);

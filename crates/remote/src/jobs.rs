@@ -23,8 +23,8 @@ use crate::waiting::{Attempts, Step, Waited, Waiter};
 
 const ATTEMPT: &str = "start the job";
 const END_ROUTE: &str = "jobs/KEY/end";
-/// The timeout for `begin`. It is long because the gateway waits for a job that is due soon, for up
-/// to its `--longest-wait`.
+/// The timeout for a repeated `begin`, because the gateway waits for a job that is due soon. The
+/// first attempt has the usual timeout, so that a lost turn is recovered within its TTL.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(65);
 /// A gateway stores only the start of a failure reason, and would reject a very long request.
 const MAX_REASON_BYTES: usize = 16 << 10;
@@ -217,7 +217,7 @@ impl Remote {
         fields["no_later_than_ms"] =
             request.no_later_than_ms.map(|late| late.saturating_add(waited)).into();
         let mut call = Call::for_key(ATTEMPT, "jobs/KEY/begin", key).post(fields);
-        call.timeout = BEGIN_TIMEOUT;
+        call.resend_timeout = Some(BEGIN_TIMEOUT);
         let own = key.clone();
         let claiming = self.claim(call, move |remote, reply| adopt(remote, own, reply));
         let (lease, run) = match claiming.await?? {

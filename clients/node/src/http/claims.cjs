@@ -22,8 +22,13 @@ const os = builtin("os");
 /** @typedef {import("../transport.js").JsonObject} JsonObject */
 /** @typedef {import("../transport.js").LockRequest} LockRequest */
 
-/** The poll until a call has its queue token, and the longest long poll. */
-const [FIRST_POLL, MAX_POLL] = [100, 50_000];
+/**
+ * The poll until a call has its queue token, and the longest long poll. A lost response is only
+ * noticed after the poll and the request timeout, and the retry must arrive within the TTL.
+ */
+const [FIRST_POLL, MAX_POLL] = [100, 5_000];
+/** A gateway waits for a job that is due soon. */
+const BEGIN_TIMEOUT = 65_000;
 /**
  * The longest poll for an idempotency key, where a gateway may only report a store outage after the
  * poll.
@@ -142,6 +147,8 @@ class Claims {
       Promise.allSettled(claims.map((it) => releases.runQueued(() => this.#releaseClaim(kind, it.key, it))));
     const late = (/** @type {JsonObject} */ answer) =>
       release([...(route === "pools" ? answer.places : []), hasQueue ? answer : answer.turn].filter((it) => it.token ?? it.place));
+    const send = (/** @type {number} */ timeout) =>
+      this.#context.send(path, body, timeout, signal, { until, late }).catch((error) => requestError(error, signal));
     const forget = releaseAtExit({ gateways, exitRequests: () => places().map((it) => releaseRequest(kind, it.key, it)) });
     const [deadlocks, poll] = [new DeadlockDetection(key, options), route === "idempotency" ? MAX_IDEMPOTENCY_POLL : MAX_POLL];
     // Poll briefly until there is a queue token, or a 409 shows that there will be none. A resent
@@ -155,10 +162,10 @@ class Claims {
         if ("no_later_than_ms" in fields) body.no_later_than_ms = whole(fields.no_later_than_ms + polledAt - startedAt);
         if (route !== "jobs") body.wait_ms = Math.round(left);
         if (hasQueue) body.keep_place = body.wait_ms > 0 || null;
-        // The gateway waits for a job that is due soon.
-        const timeout = route === "jobs" ? MAX_POLL + REQUEST_TIMEOUT : left + gateways.responseAllowance(until - polledAt - left);
-        const reply = await this.#context.send(path, body, timeout, signal, { until, late })
-          .catch((error) => requestError(error, signal));
+        let reply = await send(route === "jobs" ? REQUEST_TIMEOUT : left + gateways.responseAllowance(until - polledAt - left));
+        // Only a job's retry gets the long timeout, so that a lost turn is recovered within its TTL.
+        const hasTimedOut = reply instanceof Unavailable && reply.status === null && now() - polledAt > 0.99 * REQUEST_TIMEOUT;
+        if (route === "jobs" && hasTimedOut) reply = await send(BEGIN_TIMEOUT);
         const { answer } = reply;
         if (reply instanceof LeaseholdError) {
           const { status } = reply;

@@ -48,7 +48,10 @@ from .renewals import Lease, Renewals
 from .request_ids import RequestId
 from .responses import ACQUIRE_ANY, is_settled
 
-POLL = 50.0  # seconds: the longest long poll
+#: The longest long poll in seconds. A lost response is only noticed after the poll and the request
+#: timeout, and the retry must arrive within the TTL.
+POLL = 5.0
+BEGIN_TIMEOUT = 65.0  # seconds, because a gateway waits for a job that is due soon
 FIRST_POLL = 0.1  # until a call has its queue token
 ID_POLL = 2.0  # for idempotency keys, where a gateway only reports an outage after the poll
 MAX_LONG_POLLS = 128  # concurrent long polls. Additional callers retry without waiting
@@ -257,13 +260,14 @@ class GatewayTransport:
         longest = FIRST_POLL if has_queue else poll
         try:
             while True:
+                polled_at = now()
                 # The time spent waiting for another run does not count as lateness.
                 if (lateness := fields.get("no_later_than_ms")) is not None:
-                    body["no_later_than_ms"] = lateness + millis(now() - started_at)
+                    body["no_later_than_ms"] = lateness + millis(polled_at - started_at)
                 try:
                     sent, response = yield from (
-                        self.gateways.ask(path, body, POLL + REQUEST_TIMEOUT, None, until)
-                        if paths is JOB_PATHS  # the gateway waits for a job that is due soon
+                        self._request_turn(path, body, until)
+                        if paths is JOB_PATHS
                         else self._poll(path, body, until, poll if body["place"] else longest)
                     )
                 except Error as error:
@@ -281,7 +285,8 @@ class GatewayTransport:
                         raise
                     self.gateways.note_outage(error)
                     deadlocks.add_holds(body)
-                    yield backoff.sleep(until)
+                    if error.status != 409 or now() < polled_at + POLL:  # a full poll is a pause
+                        yield backoff.sleep(until)
                     continue
                 if has_queue and "token" not in response:
                     body["place"] = response.pop("places" if paths is POOL_PATHS else "place")
@@ -329,6 +334,18 @@ class GatewayTransport:
                 background().add(self._leave(key, place, now() + LATE_CLEANUP_TIMEOUT))
                 return
             yield backoff.sleep()
+
+    def _request_turn(
+        self, path: str, body: JsonObject, until: float
+    ) -> Steps[tuple[float, JsonObject]]:
+        """Only a retry gets the long timeout, so that a lost turn is recovered within its TTL."""
+        timeout_at = now() + REQUEST_TIMEOUT
+        try:
+            return (yield from self.gateways.ask(path, body, REQUEST_TIMEOUT, None, until))
+        except Unavailable as error:
+            if error.status is not None or now() < timeout_at:
+                raise
+        return (yield from self.gateways.ask(path, body, BEGIN_TIMEOUT, None, until))
 
     def _poll(
         self, path: str, body: JsonObject, until: float, longest: float
