@@ -114,6 +114,8 @@ pub struct Engine {
     pub(crate) metrics: DetachedMetrics,
     /// The client for calls that hold nothing. All other clients write their history through it.
     pub(crate) reader: Client,
+    /// The application's name, for its holds and its operator actions.
+    pub(crate) owner: String,
     clients: Mutex<Clients>,
     pub(crate) limiters: Mutex<[HashMap<String, Limiter>; 2]>,
 }
@@ -153,6 +155,7 @@ impl Engine {
             callback,
             metrics: DetachedMetrics::new(&metric_keys),
             metric_keys,
+            owner: if for_parent { name_of_parent(&reader) } else { reader.owner().to_owned() },
             reader,
             clients: Mutex::default(),
             limiters: Mutex::default(),
@@ -255,7 +258,7 @@ impl Engine {
         if let Some(owner) = &options.owner {
             builder = builder.owner(owner);
         } else if self.for_parent {
-            builder = builder.owner(&name_of_parent(&self.reader));
+            builder = builder.owner(&self.owner);
         }
         if let Some(max_hold) = options.max_hold {
             builder = builder.max_hold(max_hold);

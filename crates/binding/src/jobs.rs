@@ -85,17 +85,17 @@ impl Engine {
     /// Lets a failed job run again.
     pub(crate) async fn retry(&self, key: &str, request: &RetryRequest) -> Result<Value> {
         let (key, client) = (parse_key(key)?, &self.reader);
-        Ok(json!(with_timeout(ANSWER, request.apply(client, &key, client.owner())).await?))
+        Ok(json!(with_timeout(ANSWER, request.apply(client, &key, &self.owner)).await?))
     }
 
     pub(crate) async fn pause(&self, key: &str, request: &PauseRequest) -> Result<Value> {
         let (key, client) = (parse_key(key)?, &self.reader);
-        Ok(json!(with_timeout(ANSWER, request.apply(client, &key, client.owner())).await?))
+        Ok(json!(with_timeout(ANSWER, request.apply(client, &key, &self.owner)).await?))
     }
 
     pub(crate) async fn resume(&self, key: &str) -> Result<Value> {
         let (key, client) = (parse_key(key)?, &self.reader);
-        let resuming = leasehold_operations::resume(client, &key, client.owner());
+        let resuming = leasehold_operations::resume(client, &key, &self.owner);
         Ok(json!(with_timeout(ANSWER, resuming).await?))
     }
 }

@@ -49,7 +49,7 @@ impl Engine {
             // If the hold is ours, its own client signals the loss before this returns.
             let own = self.client_of(&key, holder);
             let breaker = own.as_deref().unwrap_or(client);
-            if with_timeout(ANSWER, breaker.revoke(&key, holder, client.owner(), &request.reason))
+            if with_timeout(ANSWER, breaker.revoke(&key, holder, &self.owner, &request.reason))
                 .await?
             {
                 ended.push(Party::shown(holder));

@@ -67,12 +67,13 @@ impl Engine {
     /// Freezes a key, which blocks new holders.
     pub(crate) async fn freeze(&self, key: &str, request: &FreezeRequest) -> Result<Value> {
         self.release_idle(key).await;
-        let freezing = request.freeze(&self.reader, parse_key(key)?, self.reader.owner());
+        let freezing = request.freeze(&self.reader, parse_key(key)?, &self.owner);
         Ok(json!(with_timeout(ANSWER, freezing).await?))
     }
 
     /// Lifts a freeze, and returns whether there was one.
     pub(crate) async fn unfreeze(&self, key: &str) -> Result<Value> {
-        Ok(with_timeout(ANSWER, self.reader.unfreeze(parse_key(key)?)).await?.into())
+        let operator = self.reader.on_behalf_of(&self.owner, "");
+        Ok(with_timeout(ANSWER, operator.unfreeze(parse_key(key)?)).await?.into())
     }
 }

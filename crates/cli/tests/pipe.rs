@@ -166,6 +166,14 @@ fn a_hold_excludes_others_and_names_the_parent() {
     assert!(is_free(&lab, "k"));
 }
 
+#[test]
+fn an_operator_action_names_the_parent() {
+    let lab = Lab::new();
+    Pipe::open(&lab).ask(json!({ "op": "freeze", "key": "k", "reason": "audit" }));
+    let owner = lab.inspect("k")["holders"][0]["owner"].as_str().unwrap().to_owned();
+    assert!(owner.ends_with(&format!(":{}", std::process::id())), "{owner}");
+}
+
 /// The server allows 60 connections for each address by default.
 #[cfg(feature = "zookeeper")]
 #[test]

@@ -69,8 +69,7 @@ impl PauseRequest {
             (Some(length), None) => PauseEnd::After(Duration::from_millis(length)),
             (None, Some(time)) => PauseEnd::At(Duration::from_millis(time)),
             _ => {
-                let detail = "it has both a length and an end time. Pass only one of `for_ms` and \
-                              `until_unix_ms`";
+                let detail = "it has both a length and an end time. Pass only one of them";
                 return Err(Error::new(ErrorKind::Invalid, "pause the job", detail).about(key));
             }
         };
