@@ -76,6 +76,8 @@ const VERDICTS = {
 export const store = {
   // The gateway caches the findings, but checks each time that the store responds.
   every: 2_000,
+  // A slow response usually means an outage, which is when this page must be up to date.
+  longestPause: 2_000,
   title: () => "Store",
   ask: () => ask("v1/health"),
 

@@ -122,7 +122,8 @@ async function look() {
   if (status === 403) result.answer = null;
   // The gateway logs each forbidden request.
   const rest = status === 403 ? Infinity : 10 * (performance.now() - began);
-  const pause = Math.max(asked.page.every, Math.min(rest, LONGEST_PAUSE_MS));
+  const longest = status === 403 ? LONGEST_PAUSE_MS : asked.page.longestPause ?? LONGEST_PAUSE_MS;
+  const pause = Math.max(asked.page.every, Math.min(rest, longest));
   Object.assign(asked, result, { due: performance.now() + pause });
   draw();
   if (!document.hidden && status !== 401) timer = setTimeout(look, pause);

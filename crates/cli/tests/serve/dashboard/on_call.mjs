@@ -217,6 +217,14 @@ const scenarios = {
   async "the store page notices an outage"() {
     await browser.go(`${home}#/store`);
     await browser.until(`${element(".findings")} !== null`);
+    // A slow response must not delay the next poll.
+    await browser.evaluate(`{
+      const [realFetch, later] = [fetch, setTimeout];
+      window.fetch = (...all) => new Promise((go) => later(go, 400)).then(() => realFetch(...all));
+      window.setTimeout = (call, ms) => later(call, (window.pause = ms));
+    }`);
+    await polls("v1/health", 2);
+    assert.equal(await browser.evaluate("window.pause"), 2000);
     await request("stop the store");
     await polls("v1/health", 3);
     assert.notEqual(await read(".banner"), "");
