@@ -185,8 +185,8 @@ fn a_mistyped_source_is_refused_and_a_wipe_is_restored() {
 }
 
 #[test]
-fn a_move_needs_no_writable_directory() {
-    for has_temporary in [true, false] {
+fn a_move_without_a_place_for_its_undo_file_needs_force() {
+    for (has_temporary, is_forced) in [(true, false), (false, true), (false, false)] {
         let (old, new) = (used(Lab::new()), Lab::new());
         assert_eq!(move_to(&old, &new, &[]).code, Some(0));
         old.run(&["once", "schema", "--version", "8", "--", "true"]);
@@ -195,11 +195,14 @@ fn a_move_needs_no_writable_directory() {
         let mut command =
             old.leasehold(&["move", "--rehearsal", "--to", &new.store(), "--overwrite", "--json"]);
         command.current_dir("/proc").env("XDG_STATE_HOME", "/proc").env("TMPDIR", temporary);
-        let moved = Process::of(&mut command).finish();
-        assert_eq!(moved.code, Some(0), "{moved:?}");
-        assert_eq!(moved.json()["undo_file"].is_string(), has_temporary, "{moved:?}");
-        assert_eq!(moved.stderr.contains("cannot be undone"), !has_temporary, "{moved:?}");
-        assert_eq!(new.run(&["once", "schema", "--version", "8", "--", "echo", "ran"]).stdout, "");
+        let moved = Process::of(command.args(is_forced.then_some("--force"))).finish();
+        let rerun = new.run(&["once", "schema", "--version", "8", "--", "echo", "ran"]).stdout;
+        if has_temporary || is_forced {
+            assert_eq!((moved.code, rerun.as_str()), (Some(0), ""), "{moved:?}");
+            assert_eq!(moved.json()["undo_file"].is_string(), has_temporary, "{moved:?}");
+        } else {
+            assert_eq!((moved.code, rerun.trim()), (Some(64), "ran"), "{moved:?}");
+        }
     }
 }
 

@@ -164,12 +164,11 @@ pub(crate) struct MoveArgs {
     /// Also move fleets whose URLs have a longer prefix
     #[arg(long)]
     pub(crate) all_prefixes: bool,
-    /// Continue even if a URL looks wrong, such as that of an old store without records
+    /// Continue even if a URL looks wrong, or if no undo file can be written
     #[arg(long)]
     pub(crate) force: bool,
     /// Where to write the undo file, which must not exist yet [default: a new file in the user's
-    /// state directory, the working directory or the temporary directory. If none is writable, the
-    /// move warns and continues without an undo file]
+    /// state directory, the working directory or the temporary directory]
     #[arg(long, value_name = "FILE")]
     pub(crate) undo_file: Option<PathBuf>,
     /// Restore the records from an undo file of up to 256 MiB to the --to store, or to --store if

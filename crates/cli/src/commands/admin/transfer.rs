@@ -165,10 +165,13 @@ async fn apply_plan(
                  `leasehold move --restore {}` with the same --to",
                 file.display()
             )),
-            None => output.warn_anyway(
-                "this move overwrites or deletes records and cannot be undone, because no directory \
-                 is writable for the undo file. Next time, choose a location with --undo-file",
-            ),
+            None if args.force => {}
+            None => {
+                let message = "this move could not be undone, because no directory is writable for \
+                               its undo file. Pass --undo-file, or back the new store up and pass \
+                               --force";
+                return Err(Failure::new(exit::USAGE, message));
+            }
         }
     }
     Ok(Some(plan.apply().await?))
