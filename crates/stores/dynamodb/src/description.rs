@@ -47,8 +47,6 @@ pub(crate) enum Replication {
     Strong,
     /// Every region checks a condition against its own copy, and the last writer wins.
     Eventual,
-    /// The table has a stream, and `DescribeGlobalTable` was rejected.
-    MaybeLegacy,
 }
 
 impl Description {

@@ -84,12 +84,5 @@ fn replication_finding(replication: Replication) -> Finding {
              could hold the same lock, so leasehold will not take locks here.",
         )
         .change(format!("{USE_SAFE_TABLE}.")),
-        Replication::MaybeLegacy => Finding::unknown(
-            TOPIC,
-            "Could not check whether this is a legacy global table, because \
-             dynamodb:DescribeGlobalTable was rejected. Locks work, but if it is one, two clients \
-             can hold the same lock.",
-        )
-        .change("Allow dynamodb:DescribeGlobalTable."),
     }
 }

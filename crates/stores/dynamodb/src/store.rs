@@ -73,7 +73,6 @@ impl Table {
     }
 
     async fn check(&self) -> Result<(), Failure> {
-        // Most tables with a stream are not legacy global tables, and `doctor` reports the doubt.
         if self.wire.replication().await? != Replication::Eventual {
             return Ok(());
         }

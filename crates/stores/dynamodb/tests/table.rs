@@ -102,19 +102,25 @@ async fn a_table_with_a_stream_may_be_a_legacy_global_table() {
     let mut described = relay.server().call("DescribeTable", &json!({ "TableName": "locks" }));
     described["Table"]["StreamSpecification"] =
         json!({ "StreamEnabled": true, "StreamViewType": "NEW_AND_OLD_IMAGES" });
-    for (reply, severity) in [
-        (Fault::Reply(200, json!({ "GlobalTableDescription": {} }).to_string()), Severity::Danger),
-        (error(400, "GlobalTableNotFoundException", ""), Severity::Fine),
-        (error(400, "AccessDeniedException", ""), Severity::Unknown),
-    ] {
+    let reply_with = |reply: Fault| {
         let described = Fault::Reply(200, described.to_string());
         relay.script(move |request| match request.operation.as_str() {
             "DescribeTable" => Some(described.clone()),
             _ => (request.input == json!({ "GlobalTableName": "locks" })).then(|| reply.clone()),
         });
+    };
+    for (reply, severity) in [
+        (Fault::Reply(200, json!({ "GlobalTableDescription": {} }).to_string()), Severity::Danger),
+        (error(400, "GlobalTableNotFoundException", ""), Severity::Fine),
+        (error(400, "UnknownOperationException", ""), Severity::Fine),
+    ] {
+        reply_with(reply);
         assert_eq!(findings(&relay, "global-table").await[0].0, severity);
         assert_eq!(lock(&relay.client()).await.is_err(), severity == Severity::Danger);
     }
+    reply_with(error(400, "AccessDeniedException", ""));
+    let denied = lock(&relay.client()).await.unwrap_err();
+    assert!(denied.to_string().contains("Allow dynamodb:DescribeGlobalTable"), "{denied}");
 }
 
 #[tokio::test]

@@ -105,15 +105,19 @@ impl Wire {
     /// Checks for a legacy global table (version 2017.11.29), which is never strongly consistent.
     async fn legacy_replication(&self) -> Result<Replication, Failure> {
         const OPERATION: &str = "DescribeGlobalTable";
+        const ABSENT: [&str; 2] = ["GlobalTableNotFoundException", "UnknownOperationException"];
         let (body, answer) = self.send_read(OPERATION, json!({})).await?;
         match self.parse::<IgnoredAny>(OPERATION, &body, &answer) {
             Ok(_) => Ok(Replication::Eventual),
-            Err(_) if answer.code == "GlobalTableNotFoundException" => {
-                Ok(Replication::SingleRegion)
+            // A region without legacy global tables does not have the operation.
+            Err(_) if ABSENT.contains(&answer.code.as_str()) => Ok(Replication::SingleRegion),
+            Err(failure) if failure.kind == ErrorKind::Denied => {
+                let advice = "the table has a stream, so it may be a legacy global table, where two \
+                              clients could hold the same lock. Allow dynamodb:DescribeGlobalTable \
+                              to rule that out, or disable the stream";
+                Err(answer.failure(ErrorKind::Denied, advice))
             }
-            Err(failure) if failure.kind == ErrorKind::Unavailable => Err(without_effect(failure)),
-            // The operation is denied, or does not exist in this region.
-            Err(_) => Ok(Replication::MaybeLegacy),
+            Err(failure) => Err(without_effect(failure)),
         }
     }
 
