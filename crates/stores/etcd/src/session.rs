@@ -148,15 +148,10 @@ impl EtcdCluster {
         if let Ok(status) = &status {
             self.compactor.start(&self.wire, &status.body).await;
         }
-        let version = version_in(status)?;
-        if is_old(&version) {
-            let detail = format!(
-                "the server runs etcd {version}, but leasehold requires {}.{} or newer",
-                MIN_SERVER_VERSION.0, MIN_SERVER_VERSION.1
-            );
-            return Err(self.wire.error(ErrorKind::Unsupported, OPEN, detail));
+        match rejection_of(&version_in(status)?) {
+            Some(detail) => Err(self.wire.error(ErrorKind::Unsupported, OPEN, detail)),
+            None => Ok(()),
         }
-        Ok(())
     }
 
     pub(super) async fn renew(self: &Arc<Self>, lease: LeaseId, roll: &[Claim]) -> Result<Renewed> {
@@ -283,10 +278,19 @@ pub(super) fn version_numbers(version: &str) -> [u32; 3] {
     [(); 3].map(|()| numbers.next().unwrap_or(0))
 }
 
-fn is_old(version: &str) -> bool {
-    let [major, minor, _] = version_numbers(version);
-    // An unparsable version is not known to be too old.
-    major > 0 && (major, minor) < MIN_SERVER_VERSION
+/// Returns why a server with this version must not be used. An unparsable version is accepted.
+fn rejection_of(version: &str) -> Option<String> {
+    match version_numbers(version) {
+        [major, minor, _] if major > 0 && (major, minor) < MIN_SERVER_VERSION => Some(format!(
+            "the server runs etcd {version}, but leasehold requires {}.{} or newer",
+            MIN_SERVER_VERSION.0, MIN_SERVER_VERSION.1
+        )),
+        [3, 5, 0..=2] => Some(format!(
+            "the server runs etcd {version}, which can lose writes in a crash and give a lock two \
+             holders. Upgrade it to 3.5.13 or newer"
+        )),
+        _ => None,
+    }
 }
 
 #[cfg(test)]
@@ -377,17 +381,17 @@ mod tests {
     #[test]
     fn a_server_that_hides_its_version_is_not_too_old() {
         let response = |kind| Err(Error::new(kind, OPEN, "refused"));
-        assert!(!is_old(&version_in(response(ErrorKind::Denied)).unwrap()));
+        assert_eq!(rejection_of(&version_in(response(ErrorKind::Denied)).unwrap()), None);
         assert!(version_in(response(ErrorKind::Unavailable)).is_err());
     }
 
     #[test]
-    fn old_servers_are_told_by_their_version() {
-        for old in ["2.3.8", "3.3.27", "3.0"] {
-            assert!(is_old(old), "{old}");
+    fn old_and_inconsistent_versions_are_rejected() {
+        for rejected in ["2.3.8", "3.3.27", "3.0", "3.5.0-rc.1", "3.5.2"] {
+            assert!(rejection_of(rejected).is_some(), "{rejected}");
         }
-        for new in ["3.4.0", "3.4.23", "3.5.0-rc.1", "3.10.1", "4.0.0", "not decided"] {
-            assert!(!is_old(new), "{new}");
+        for accepted in ["3.4.0", "3.4.23", "3.5.3", "3.10.1", "4.0.0", "not decided"] {
+            assert_eq!(rejection_of(accepted), None, "{accepted}");
         }
     }
 }
