@@ -39,6 +39,7 @@ mod lapse;
 mod line;
 mod linger;
 mod loss;
+mod message_faults;
 mod primitives;
 mod process;
 mod progress;
@@ -48,7 +49,6 @@ mod records;
 mod rules;
 mod sessions;
 mod stale;
-mod trouble;
 mod wire;
 
 /// Invokes the macro `$then` with the list of all cases. Each `needs` names a function in
@@ -277,7 +277,7 @@ macro_rules! each_case {
                 rule_7_max_hold_expires_a_hold_despite_renewals,
                 rule_7_renewal_stops_with_the_last_handle,
                 dropping_the_last_handle_releases_every_lock;
-            trouble needs nothing:
+            message_faults needs nothing:
                 rule_2_a_late_grant_is_released_unused,
                 rule_2_a_slow_response_does_not_extend_the_deadline,
                 rule_2_a_handoff_counts_from_the_last_acknowledged_renewal,

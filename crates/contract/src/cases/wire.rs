@@ -2,7 +2,7 @@
 //! latency.
 //!
 //! A driver may retry or reconnect on its own, where [`Chaos`](crate::Chaos) cannot see it, so
-//! these cases use a link's proxies. For stores without a link, only the `trouble` cases apply.
+//! these cases use a link's proxies. For stores without a link, only `message_faults` applies.
 
 use std::future::pending;
 use std::time::Duration;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use super::dice::Dice;
 use super::plan::Fault;
 use super::process::{Process, Program};
-use super::run::{Run, Target, Trouble};
-use super::store::network::{Outage, Weather};
+use super::run::{InjectedFault, Run, Target};
+use super::store::network::{NetworkFault, Outage};
 use super::store::server::Data;
 
 /// How many snapshots of each server are kept. Together they span a TTL.
@@ -64,7 +64,7 @@ impl Faults {
             let fault = self.dice.pick(&run.plan.faults);
             if let Some((target, until)) = self.inject(fault, program, processes) {
                 run.journal.trace(format_args!("FAULT {fault:?} of {target:?} until {until:.3?}"));
-                run.troubles.borrow_mut().push(Trouble { fault, target, until });
+                run.injected.borrow_mut().push(InjectedFault { fault, target, until });
             }
         }
     }
@@ -79,7 +79,7 @@ impl Faults {
         let (run, plan, dice) = (&program.run, &program.run.plan, &self.dice);
         let (now, ttl) = (run.journal.time(), plan.ttl);
         let (process, server) = self.victims.unwrap_or_else(|| draw_victims(run, dice));
-        let after = |length: Duration| plan.troubled().min(now + length);
+        let after = |length: Duration| plan.fault_period().min(now + length);
         let until = after(dice.up_to(dice.pick(&[ttl / 4, ttl, ttl * 3])));
         let older = &self.snapshots[dice.below(self.snapshots.len())][server];
         let mut ends = until;
@@ -90,7 +90,7 @@ impl Faults {
             }
             Fault::CrashLoop if self.crash_loop.is_some() => return None,
             Fault::CrashLoop => {
-                ends = after(plan.aftermath() * 3);
+                ends = after(plan.recovery_time() * 3);
                 let every = ttl / dice.pick(&[3, 6, 12]);
                 self.crash_loop = Some(CrashLoop { process, every, next: now, until: ends });
             }
@@ -100,28 +100,34 @@ impl Faults {
             }
             Fault::BadNetwork => {
                 let (slowest, lost) = dice.pick(&[(ttl, 1.0), (ttl / 2, 0.1), (ttl / 20, 0.3)]);
-                run.network.lock().weather.insert(process, (Weather::Bad { slowest, lost }, until));
+                run.network
+                    .lock()
+                    .faults
+                    .insert(process, (NetworkFault::Lossy { slowest, lost }, until));
                 ends += slowest;
             }
             Fault::LateRequests => {
                 let latest = ttl * dice.pick(&[1, 3, 6]);
-                run.network.lock().weather.insert(process, (Weather::Late(latest), until));
+                run.network.lock().faults.insert(process, (NetworkFault::Late(latest), until));
                 ends += latest;
             }
             Fault::SlowResponses => {
                 // A client waits a sixth of its TTL for a renewal.
                 let delay = plan.processes[process].ttl / dice.pick(&[7, 8, 9]);
-                run.network.lock().weather.insert(process, (Weather::SlowResponses(delay), until));
+                run.network
+                    .lock()
+                    .faults
+                    .insert(process, (NetworkFault::SlowResponses(delay), until));
                 ends += delay;
             }
             Fault::Outage => {
-                let until = dice.pick(&[until, until, after(plan.aftermath() * 3)]);
+                let until = dice.pick(&[until, until, after(plan.recovery_time() * 3)]);
                 let outage = dice.pick(&[Outage::Refuses, Outage::Silent]);
                 run.network.lock().outages.insert(server, (outage, until));
                 return Some((Target::Server(server), until));
             }
             // A server that is always in quarantine would test nothing.
-            Fault::Rollback if run.had_trouble(now, |it| it.fault == fault) && !dice.one_in(6) => {
+            Fault::Rollback if run.had_fault(now, |it| it.fault == fault) && !dice.one_in(6) => {
                 return None;
             }
             Fault::Rollback => {

@@ -197,16 +197,16 @@ impl Judge {
     pub(super) fn fails(&self, process: usize, began: Stamp, error: &Error) {
         let (run, plan) = (&self.run, &self.run.plan);
         run.journal.trace(format_args!("p{process} fails: {error}"));
-        let had_trouble = run.had_trouble(began.time, |it| {
+        let had_fault = run.had_fault(began.time, |it| {
             it.target == Target::Process(process) || matches!(it.target, Target::Server(_))
         });
         let ends_holds = plan.has(Feature::Breaks) || plan.processes[process].max_hold.is_some();
         let has_cause = match error.kind() {
             ErrorKind::TimedOut => true,
-            ErrorKind::Lost => had_trouble || ends_holds,
+            ErrorKind::Lost => had_fault || ends_holds,
             // A waiter that is revoked repeatedly reports this error.
             ErrorKind::SessionEnded if plan.has_operator() => true,
-            kind => had_trouble && kind.is_transient(),
+            kind => had_fault && kind.is_transient(),
         };
         let kind = error.kind();
         self.check(Rule::ErrorHasACause, has_cause, format_args!("p{process} {kind:?}: {error}"));
@@ -218,7 +218,7 @@ impl Judge {
             return;
         }
         // Another hold in the session, or a slow request, may extend the lease after a heartbeat.
-        let most = run.plan.soon() + HEARTBEAT;
+        let most = run.plan.prompt_time() + HEARTBEAT;
         for LongWaiter { process, key, is_detached, time } in
             run.network.lock().servers.iter().flat_map(Server::long_waiters)
         {

@@ -20,7 +20,7 @@ pub(super) struct Machine {
     dice: Dice,
     /// The clock's reading at the start of the run.
     began: Instant,
-    /// The true time until which it has run.
+    /// How far this machine has run, in simulated real time.
     ran_until: Duration,
 }
 
@@ -53,7 +53,7 @@ impl Machine {
         });
     }
 
-    pub(super) fn tasks_of_the_library(&self) -> usize {
+    pub(super) fn library_tasks(&self) -> usize {
         self.runtime.metrics().num_alive_tasks()
     }
 }

@@ -74,7 +74,7 @@ listed! {
 /// Keys with a special purpose. Any other key is a mutex or a read-write lock.
 pub(super) const SEMAPHORE: &str = "semaphore";
 pub(super) const SLOTS: &str = "slots";
-pub(super) const OFFICE: &str = "office";
+pub(super) const ELECTION: &str = "office";
 pub(super) const JOB: &str = "job";
 pub(super) const GROUP: &str = "orders";
 pub(super) const PARTITION: &str = "orders/0";
@@ -132,8 +132,11 @@ impl Plan {
         faults.retain(|fault| *fault != Fault::Rollback || kind.rolls_back());
         let mut keys = vec!["a"];
         keys.extend(dice.sample(&["b", "c", SEMAPHORE], dice.below(4)));
-        let own =
-            [(Feature::Elections, OFFICE), (Feature::Jobs, JOB), (Feature::Partitions, PARTITION)];
+        let own = [
+            (Feature::Elections, ELECTION),
+            (Feature::Jobs, JOB),
+            (Feature::Partitions, PARTITION),
+        ];
         let shared = own.iter().filter(|(feature, _)| features.contains(feature) && dice.one_in(3));
         keys.extend(shared.map(|(_, key)| key));
         let may_limit_holds = !features.contains(&Feature::Partitions);
@@ -182,18 +185,18 @@ impl Plan {
     }
 
     /// Returns the length of the phase in which faults occur.
-    pub(super) fn troubled(&self) -> Duration {
+    pub(super) fn fault_period(&self) -> Duration {
         self.ttl * 5 + Duration::from_secs(10)
     }
 
     /// Returns how long a fault's effects may last after it ends: a lease expires, and a waiter
     /// retries.
-    pub(super) fn aftermath(&self) -> Duration {
+    pub(super) fn recovery_time(&self) -> Duration {
         self.ttl * 5 / 4 + Duration::from_secs(6)
     }
 
     /// Returns a time within which a healthy store responds to several requests.
-    pub(super) fn soon(&self) -> Duration {
+    pub(super) fn prompt_time(&self) -> Duration {
         self.tick() * 12
     }
 }

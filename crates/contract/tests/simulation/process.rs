@@ -99,7 +99,7 @@ impl Drop for Process {
 async fn take_turns(task: Task, workload: Rc<dyn Workload>, status: Rc<Status>) {
     let mut turns = pin!(async {
         while task.run.phase.get() < Phase::Ending {
-            let (began, is_calm) = (task.now(), !task.is_troubled());
+            let (began, is_calm) = (task.now(), !task.has_faults());
             match workload.turn(&task).await {
                 Ok(()) => status.is_served.set(is_calm),
                 Err(error) => task.judge.fails(task.process, began, &error),

@@ -19,7 +19,7 @@ use super::store::server::{Peer, Server};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Phase {
     /// Faults happen, work may be long, and callers may give up.
-    Troubled,
+    Faults,
     /// Work is short, and callers wait until they are served.
     Calm,
     /// No task starts another turn.
@@ -36,7 +36,7 @@ pub(super) enum Target {
 
 /// An injected fault.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Trouble {
+pub(super) struct InjectedFault {
     pub(super) fault: Fault,
     pub(super) target: Target,
     pub(super) until: Duration,
@@ -47,7 +47,7 @@ pub(super) struct Run {
     pub(super) journal: Arc<Journal>,
     pub(super) network: SharedNetwork,
     pub(super) phase: Cell<Phase>,
-    pub(super) troubles: RefCell<Vec<Trouble>>,
+    pub(super) injected: RefCell<Vec<InjectedFault>>,
     shards: shard::Shards,
 }
 
@@ -57,8 +57,8 @@ impl Run {
         Self {
             network: SharedNetwork::new(&plan, &journal, dice),
             shards: shard::Shards::new((0..plan.shards).map(|at| format!("simulated://s{at}"))),
-            phase: Cell::new(Phase::Troubled),
-            troubles: RefCell::default(),
+            phase: Cell::new(Phase::Faults),
+            injected: RefCell::default(),
             journal,
             plan,
         }
@@ -94,17 +94,21 @@ impl Run {
     }
 
     /// Returns whether a fault that matches `counts` may have had an effect since this time.
-    pub(super) fn had_trouble(&self, since: Duration, counts: impl Fn(&Trouble) -> bool) -> bool {
-        let earliest = since.saturating_sub(self.plan.aftermath());
-        let is_recent = |it: &Trouble| it.until >= earliest;
-        let matters = |it: &Trouble| !matches!(it.target, Target::Records(_)) && counts(it);
-        self.troubles.borrow().iter().any(|it| is_recent(it) && matters(it))
+    pub(super) fn had_fault(
+        &self,
+        since: Duration,
+        counts: impl Fn(&InjectedFault) -> bool,
+    ) -> bool {
+        let earliest = since.saturating_sub(self.plan.recovery_time());
+        let is_recent = |it: &InjectedFault| it.until >= earliest;
+        let matters = |it: &InjectedFault| !matches!(it.target, Target::Records(_)) && counts(it);
+        self.injected.borrow().iter().any(|it| is_recent(it) && matters(it))
     }
 
     /// Returns whether this process and this key's server have been healthy since this time.
     pub(super) fn was_healthy(&self, since: Duration, process: usize, key: &Key) -> bool {
         let own = [Target::Process(process), Target::Server(self.shard_of(key))];
-        !self.had_trouble(since, |trouble| own.contains(&trouble.target))
+        !self.had_fault(since, |fault| own.contains(&fault.target))
     }
 
     /// Returns the times at which a fault changed this record.

@@ -70,19 +70,19 @@ impl Task {
         }
     }
 
-    pub(super) fn is_troubled(&self) -> bool {
-        self.run.phase.get() == Phase::Troubled
+    pub(super) fn has_faults(&self) -> bool {
+        self.run.phase.get() == Phase::Faults
     }
 
     /// Decides whether the caller uses a try-lock. After the fault phase, every caller waits.
     pub(super) fn only_tries(&self) -> bool {
-        self.is_troubled() && self.dice.one_in(4)
+        self.has_faults() && self.dice.one_in(4)
     }
 
     /// Chooses the caller's timeout.
     pub(super) fn patience(&self) -> Duration {
-        if self.is_troubled() && self.dice.one_in(2) {
-            return self.run.plan.soon() + self.dice.up_to(self.run.plan.ttl / 3);
+        if self.has_faults() && self.dice.one_in(2) {
+            return self.run.plan.prompt_time() + self.dice.up_to(self.run.plan.ttl / 3);
         }
         Duration::from_hours(24)
     }
@@ -92,11 +92,11 @@ impl Task {
         &self,
         call: impl Future<Output = Result<T>>,
     ) -> Result<Option<T>> {
-        if !self.is_troubled() || !self.dice.one_in(6) {
+        if !self.has_faults() || !self.dice.one_in(6) {
             return call.await.map(Some);
         }
         let plan = &self.run.plan;
-        let most = self.dice.pick(&[Duration::from_millis(4), plan.soon(), plan.ttl]);
+        let most = self.dice.pick(&[Duration::from_millis(4), plan.prompt_time(), plan.ttl]);
         tokio::time::timeout(self.dice.up_to(most), call).await.ok().transpose()
     }
 
@@ -137,10 +137,10 @@ impl Task {
     /// Checks that none of the keys was free when a try-lock failed.
     pub(super) async fn check_refusal(&self, locks: &[Lock], asked: Stamp) {
         // Another task of this client may be ahead, with a request that is still in flight.
-        pass(self.run.plan.soon()).await;
+        pass(self.run.plan.prompt_time()).await;
         for key in locks.iter().map(Lock::key) {
             if self.run.was_healthy(asked.time, self.process, key) {
-                let since = asked.time.saturating_sub(self.run.plan.soon());
+                let since = asked.time.saturating_sub(self.run.plan.prompt_time());
                 let was_free = self.run.server(key, |server| server.is_free_since(key, since));
                 let detail = format_args!("p{} tried {key} at {asked:?}", self.process);
                 self.judge.check(Rule::FreeKeyIsGranted, !was_free, detail);
@@ -151,8 +151,8 @@ impl Task {
     pub(super) fn length_of_work(&self) -> Duration {
         let ttl = self.run.plan.ttl;
         self.dice.up_to(match self.dice.below(10) {
-            0 if self.is_troubled() => ttl * 2,
-            1..=3 if self.is_troubled() => ttl / 5,
+            0 if self.has_faults() => ttl * 2,
+            1..=3 if self.has_faults() => ttl / 5,
             0..=6 => self.run.plan.tick() * 3,
             _ => Duration::from_millis(5),
         })

@@ -56,7 +56,7 @@ pub(super) fn simulate(plan: Plan, is_traced: bool) -> Outcome {
     judge.check(Rule::NoPanic, panic.is_none(), format_args!("{panic:?}"));
     let mut reached: BTreeSet<_> = run.journal.reached().into_iter().map(str::to_owned).collect();
     reached.extend(judge.applied.borrow().iter().map(|rule| format!("{rule:?}")));
-    reached.extend(run.troubles.borrow().iter().map(|it| format!("{:?}", it.fault)));
+    reached.extend(run.injected.borrow().iter().map(|it| format!("{:?}", it.fault)));
     let (time, digest) = (run.journal.time(), run.journal.digest());
     Outcome { broken: judge.broken.take(), reached, holds: judge.holds().len(), time, digest }
 }
@@ -78,7 +78,7 @@ impl World {
         let start = |process| Process::start(&self.program, process, &self.dice);
         self.processes = (0..run.plan.processes.len()).map(start).collect();
         let mut faults = Faults::new(&run, self.dice.fork());
-        while run.journal.time() < run.plan.troubled() {
+        while run.journal.time() < run.plan.fault_period() {
             faults.tick(&self.program, &mut self.processes);
             self.tick();
         }
@@ -156,14 +156,14 @@ impl World {
 
     fn close_all(&mut self) -> bool {
         let run = Rc::clone(&self.program.run);
-        let last_fault = run.troubles.borrow().iter().map(|it| it.until).max().unwrap_or_default();
+        let last_fault = run.injected.borrow().iter().map(|it| it.until).max().unwrap_or_default();
         while self.tick().0 < last_fault + run.plan.ttl / 10 {}
-        let is_empty = self.drain(Rule::NoClaimIsLeft, run.plan.aftermath(), |_| {
+        let is_empty = self.drain(Rule::NoClaimIsLeft, run.plan.recovery_time(), |_| {
             run.network.lock().servers.iter().flat_map(|server| server.keys("")).collect()
         });
         self.processes.iter_mut().for_each(Process::close);
-        let has_ended = self.drain(Rule::NoTaskIsLeft, run.plan.aftermath(), |world| {
-            let tasks = world.processes.iter().map(|it| it.machine.tasks_of_the_library());
+        let has_ended = self.drain(Rule::NoTaskIsLeft, run.plan.recovery_time(), |world| {
+            let tasks = world.processes.iter().map(|it| it.machine.library_tasks());
             tasks.enumerate().filter(|(_, tasks)| *tasks > 0).collect()
         });
         is_empty && has_ended

@@ -15,7 +15,7 @@ use crate::actor::{
     Actor, LASTING_TTL, chaos_client, claim, client, key, long_grace_client, renewable_ttl, share,
     sleep_until, soon, spawn, until,
 };
-use crate::cases::trouble::latest_deadline;
+use crate::cases::message_faults::latest_deadline;
 use crate::needs::{Need, lacks};
 use leasehold_torture::chaos::{Call, Chaos, Fault};
 use leasehold_torture::history::{self, Held};

@@ -34,7 +34,7 @@ const ASSUMPTIONS: &[(&str, &str, &str)] = &[
     ("enter", "a rejected try leaves nothing", "a_rejected_try_lock_leaves_no_state"),
     ("enter", "`Stay` never joins", "a_claim_released_elsewhere_does_not_rejoin"),
     ("enter", "limits must agree", "claims_with_a_different_limit_are_rejected"),
-    ("enter", "a record rejects the try of an id", "a_seal_requires_the_hold_and_is_idempotent"),
+    ("enter", "a stored result rejects a new attempt at its id", "a_seal_requires_the_hold_and_is_idempotent"),
     ("enter", "it may run long after its `leave`", "a_very_late_request_does_not_block_the_key"),
     ("enter", "expired waiters are skipped", "many_dead_waiters_cost_one_ttl"),
     ("enter_all", "all claims hold, or none", "enter_all_grants_every_claim_or_none"),

@@ -11,9 +11,9 @@ use crate::simulation::plan::Plan;
 
 /// A fault that affects one process's messages.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Weather {
+pub(crate) enum NetworkFault {
     /// Each message takes up to `slowest`, and the fraction `lost` is dropped.
-    Bad { slowest: Duration, lost: f64 },
+    Lossy { slowest: Duration, lost: f64 },
     /// One request in four takes up to this time.
     Late(Duration),
     /// Requests arrive as usual, and each response takes this long.
@@ -33,7 +33,7 @@ pub(crate) struct Network {
     pub(crate) servers: Vec<Server>,
     /// The latest fault of each server and process, with its end time.
     pub(crate) outages: BTreeMap<usize, (Outage, Duration)>,
-    pub(crate) weather: BTreeMap<usize, (Weather, Duration)>,
+    pub(crate) faults: BTreeMap<usize, (NetworkFault, Duration)>,
     /// Messages ordered by arrival time, with ties broken randomly.
     messages: BTreeMap<(Duration, u64), Arrival>,
     now: Duration,
@@ -50,7 +50,7 @@ impl SharedNetwork {
         Self(Arc::new(Mutex::new(Network {
             servers: (0..=plan.shards).map(server).collect(),
             outages: BTreeMap::new(),
-            weather: BTreeMap::new(),
+            faults: BTreeMap::new(),
             messages: BTreeMap::new(),
             now: Duration::ZERO,
             plan: plan.clone(),
@@ -78,29 +78,29 @@ impl Network {
         self.outages.get(&server).filter(|(_, until)| self.now < *until).map(|(it, _)| *it)
     }
 
-    fn weather(&self, peer: Peer) -> Option<Weather> {
-        self.weather.get(&peer.process).filter(|(_, until)| self.now < *until).map(|(it, _)| *it)
+    fn fault_of(&self, peer: Peer) -> Option<NetworkFault> {
+        self.faults.get(&peer.process).filter(|(_, until)| self.now < *until).map(|(it, _)| *it)
     }
 
     /// Decides whether a proxy duplicates the next request.
     pub(super) fn repeats(&self, peer: Peer) -> bool {
-        self.weather(peer).is_some() && self.dice.one_in(10)
+        self.fault_of(peer).is_some() && self.dice.one_in(10)
     }
 
     /// Sends a response to `peer`.
     pub(super) fn respond(&mut self, peer: Peer, arrival: Arrival) {
-        match self.weather(peer) {
-            Some(Weather::SlowResponses(delay)) => self.deliver_after(delay, arrival),
+        match self.fault_of(peer) {
+            Some(NetworkFault::SlowResponses(delay)) => self.deliver_after(delay, arrival),
             _ => self.send(peer, arrival),
         }
     }
 
     /// Sends a message from or to `peer`. It may arrive within this call.
     pub(super) fn send(&mut self, peer: Peer, arrival: Arrival) {
-        let delay = match self.weather(peer) {
-            Some(Weather::Bad { lost, .. }) if self.dice.fraction() < lost => return,
-            Some(Weather::Bad { slowest, .. }) => self.dice.up_to(slowest),
-            Some(Weather::Late(latest)) if self.dice.one_in(4) => self.dice.up_to(latest),
+        let delay = match self.fault_of(peer) {
+            Some(NetworkFault::Lossy { lost, .. }) if self.dice.fraction() < lost => return,
+            Some(NetworkFault::Lossy { slowest, .. }) => self.dice.up_to(slowest),
+            Some(NetworkFault::Late(latest)) if self.dice.one_in(4) => self.dice.up_to(latest),
             _ if self.dice.fraction() < self.plan.slow_messages => Duration::from_nanos(1),
             _ => return arrival(self),
         };

@@ -15,7 +15,7 @@ impl Workload for Breaks {
     }
 
     async fn turn(&self, task: &Task) -> Result<()> {
-        if !task.is_troubled() {
+        if !task.has_faults() {
             return Ok(());
         }
         let key = Key::new(task.dice.pick(&task.run.plan.keys)).expect("invalid key");

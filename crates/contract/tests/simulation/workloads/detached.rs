@@ -41,7 +41,7 @@ async fn take_over(task: &Task, grant: &Grant, share: Share, asked: Stamp) -> Re
         return Ok(());
     };
     task.reach(&["Client::check"]);
-    let until = match standing.left.filter(|left| *left > task.run.plan.soon()) {
+    let until = match standing.left.filter(|left| *left > task.run.plan.prompt_time()) {
         Some(left) => Some(before + left),
         None => task.client.renew(grant).await?,
     };
@@ -58,13 +58,13 @@ impl Workload for Detached {
         if let Some((grant, share, asked)) = token {
             return take_over(task, &grant, share, asked).await;
         }
-        if task.is_troubled() && task.dice.one_in(5) {
+        if task.has_faults() && task.dice.one_in(5) {
             return self.acquire_and_exit(task).await;
         }
         let (lock, share) = task.lock_of(&task.client, task.dice.pick(&task.run.plan.keys))?;
         let asked = task.now();
         let Some((grant, until)) = repeats::claim(task, &lock, true).await? else { return Ok(()) };
-        if task.is_troubled() && task.dice.one_in(5) {
+        if task.has_faults() && task.dice.one_in(5) {
             self.tokens.borrow_mut().push((grant, share, asked));
             return Ok(());
         }

@@ -6,7 +6,7 @@ use leasehold_core::line::Share;
 
 use crate::simulation::journal::Stamp;
 use crate::simulation::judge::Rule;
-use crate::simulation::plan::{Fault, OFFICE};
+use crate::simulation::plan::{ELECTION, Fault};
 use crate::simulation::task::{Task, Workload, pass};
 
 pub(super) struct Elections;
@@ -33,22 +33,22 @@ async fn observe(task: &Task, election: &Election) -> Result<()> {
             }
             last = leader.term;
         }
-        pass(task.dice.up_to(task.run.plan.soon())).await;
+        pass(task.dice.up_to(task.run.plan.prompt_time())).await;
     }
     election.leader().await?.inspect(|leader| check_leader(task, leader));
     Ok(())
 }
 
 fn has_kept_its_data(task: &Task, since: Stamp) -> bool {
-    task.run.kept_record(OFFICE, since)
-        && !task.run.had_trouble(since.time, |it| it.fault == Fault::Rollback)
+    task.run.kept_record(ELECTION, since)
+        && !task.run.had_fault(since.time, |it| it.fault == Fault::Rollback)
 }
 
 #[async_trait(?Send)]
 impl Workload for Elections {
     async fn turn(&self, task: &Task) -> Result<()> {
-        let (election, asked) = (task.client.election(OFFICE)?, task.now());
-        if task.is_troubled() && task.dice.one_in(3) {
+        let (election, asked) = (task.client.election(ELECTION)?, task.now());
+        if task.has_faults() && task.dice.one_in(3) {
             return observe(task, &election).await;
         }
         let leader = if task.only_tries() {

@@ -9,7 +9,7 @@ use leasehold::{Key, Result};
 use crate::simulation::dice::Dice;
 use crate::simulation::journal::Stamp;
 use crate::simulation::judge::{Hold, Judge, Rule};
-use crate::simulation::plan::{Feature, GROUP, JOB, OFFICE, PARTITION, SLOTS};
+use crate::simulation::plan::{ELECTION, Feature, GROUP, JOB, PARTITION, SLOTS};
 use crate::simulation::run::Run;
 use crate::simulation::task::{Task, Workload, pass};
 
@@ -63,11 +63,11 @@ impl Workload for Freezes {
     async fn turn(&self, task: &Task) -> Result<()> {
         let Task { run, dice, .. } = task;
         pass(dice.up_to(run.plan.ttl / 2)).await;
-        if !task.is_troubled() {
+        if !task.has_faults() {
             return Ok(());
         }
         let mut keys = run.plan.keys.clone();
-        let own = [(Feature::Elections, OFFICE), (Feature::Jobs, JOB), (Feature::Slots, SLOTS)];
+        let own = [(Feature::Elections, ELECTION), (Feature::Jobs, JOB), (Feature::Slots, SLOTS)];
         keys.extend(own.iter().filter(|(feature, _)| run.plan.has(*feature)).map(|(_, key)| key));
         keys.extend(keys.contains(&PARTITION).then_some(GROUP));
         let key = Key::new(dice.pick(&keys)).expect("invalid key");

@@ -79,7 +79,7 @@ pub(super) async fn work(
         }
         task.judge.acts(hold);
         if is_last || clock::now() >= ends {
-            return Ok(clock::now() + task.run.plan.soon() < until);
+            return Ok(clock::now() + task.run.plan.prompt_time() < until);
         }
         let Some(later) = task.client.renew(&by_token(grant)?).await? else {
             task.judge.loses(hold);

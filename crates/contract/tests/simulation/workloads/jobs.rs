@@ -147,20 +147,20 @@ impl Jobs {
 impl Workload for Jobs {
     async fn turn(&self, task: &Task) -> Result<()> {
         let plan = &task.run.plan;
-        if task.is_troubled() && task.dice.one_in(30) && !self.has_paused.replace(true) {
+        if task.has_faults() && task.dice.one_in(30) && !self.has_paused.replace(true) {
             return self.pause(task).await;
         }
         let period = Duration::from_secs(plan.ttl.as_secs().div_ceil(3));
-        if task.is_troubled() && task.dice.one_in(6) {
+        if task.has_faults() && task.dice.one_in(6) {
             Self::retry(task, None).await?;
         }
         if !self.has_versions {
             return self.run(task, Schedule::every(period)?, None).await;
         }
         // Some instances are older than others. The record has room for all versions of a run.
-        let newest = task.now().time.min(plan.troubled()).as_secs() / period.as_secs();
+        let newest = task.now().time.min(plan.fault_period()).as_secs() / period.as_secs();
         let version = format!("v{}", newest.saturating_sub(task.dice.pick(&[0, 0, 1, 3])));
-        if task.is_troubled() && task.dice.one_in(6) {
+        if task.has_faults() && task.dice.one_in(6) {
             Self::retry(task, Some(&version)).await?;
         }
         if task.dice.one_in(2) {

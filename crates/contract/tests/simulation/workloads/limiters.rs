@@ -32,10 +32,10 @@ impl Workload for Limiters {
         let has_burst = *self.has_burst.get_or_init(|| task.dice.one_in(2));
         let limiter = if has_burst { limiter.burst(PERMITS)? } else { limiter };
         // Many consecutive calls make the client fetch permits in batches.
-        for _ in 0..if task.is_troubled() { task.dice.pick(&[1, 4, 30]) } else { 1 } {
+        for _ in 0..if task.has_faults() { task.dice.pick(&[1, 4, 30]) } else { 1 } {
             let asked = task.now().time;
             // Cheap calls overtake a large call, which then reserves its permits.
-            let is_large = task.is_troubled() && task.dice.one_in(12);
+            let is_large = task.has_faults() && task.dice.one_in(12);
             let count = if is_large { task.dice.pick(&[5, PERMITS / 2]) } else { 1 };
             let decision = if task.only_tries() {
                 Some(limiter.try_acquire(count).await?)
@@ -47,7 +47,7 @@ impl Workload for Limiters {
             }
             task.reach(&["Client::limiter", "Limiter"]);
             self.permits.borrow_mut().extend((0..count).map(|_| (asked, task.now().time)));
-            if !task.is_troubled() {
+            if !task.has_faults() {
                 // The progress rule only allows enough time for one permit.
                 break;
             }

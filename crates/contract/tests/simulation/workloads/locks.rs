@@ -16,7 +16,7 @@ impl Workload for Locks {
         let key = dice.pick(&task.run.plan.keys);
         let (lock, share) = task.lock_of(client, key)?;
         // Linger only has an effect if the caller locks again.
-        for _ in 0..if task.is_troubled() { dice.pick(&[1, 1, 2, 6]) } else { 1 } {
+        for _ in 0..if task.has_faults() { dice.pick(&[1, 1, 2, 6]) } else { 1 } {
             let asked = task.now();
             let Some(guard) = task.acquire(&lock).await? else { continue };
             task.reach(match share {
@@ -29,7 +29,7 @@ impl Workload for Locks {
                     Share::WRITER => guard.downgrade().await?,
                     _ => guard.set_note("nearly done").await?,
                 }
-                pass(dice.up_to(task.run.plan.soon())).await;
+                pass(dice.up_to(task.run.plan.prompt_time())).await;
             }
             task.release(guard).await?;
             pass(dice.up_to(task.options.linger)).await;

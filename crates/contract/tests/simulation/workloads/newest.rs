@@ -55,7 +55,7 @@ impl Newest {
             return;
         }
         let may_wait = |it: &Request| {
-            it.ended.is_none_or(|ended| ended.time + run.plan.soon() >= own.asked.time)
+            it.ended.is_none_or(|ended| ended.time + run.plan.prompt_time() >= own.asked.time)
                 || !run.was_healthy(it.asked.time, it.process, key)
         };
         // A caller that gives up just after its grant may have recorded its start.

@@ -45,7 +45,8 @@ impl Partitions {
         }
         let looks =
             Duration::from_secs(if run.plan.kind.guarantees().answers_slowly { 40 } else { 4 });
-        let is_recent = now < *since + run.plan.aftermath() + looks + run.plan.soon() * 3;
+        let is_recent =
+            now < *since + run.plan.recovery_time() + looks + run.plan.prompt_time() * 3;
         judge.check(rule, is_recent, format_args!("unsatisfied for number {of} since {since:?}"));
     }
 }
@@ -78,7 +79,7 @@ impl Workload for Partitions {
         let mut worker = task.client.partition_group(GROUP, 0..self.keys.len())?.join()?;
         let running = Rc::new(Running::default());
         self.workers.borrow_mut().insert(task.process, Rc::downgrade(&running));
-        let rest = plan.troubled().saturating_sub(joined.time) + plan.soon();
+        let rest = plan.fault_period().saturating_sub(joined.time) + plan.prompt_time();
         let stays = if task.dice.one_in(4) { task.dice.up_to(rest) } else { rest };
         let (mut leaves, mut works) = (std::pin::pin!(pass(stays)), FuturesUnordered::new());
         loop {
@@ -97,12 +98,12 @@ impl Workload for Partitions {
 
     fn watch(&self, run: &Run, judge: &Judge) {
         // Other features may hold or freeze a shared partition.
-        if run.phase.get() != Phase::Troubled || run.plan.keys.contains(&PARTITION) {
+        if run.phase.get() != Phase::Faults || run.plan.keys.contains(&PARTITION) {
             return;
         }
-        let mut troubles = run.troubles.borrow().clone();
-        troubles.retain(|it| it.until + run.plan.soon() >= run.journal.time());
-        let is_hit = |target| troubles.iter().any(|it| it.target == target);
+        let mut injected = run.injected.borrow().clone();
+        injected.retain(|it| it.until + run.plan.prompt_time() >= run.journal.time());
+        let is_hit = |target| injected.iter().any(|it| it.target == target);
         let is_up = |key: &Key| !is_hit(Target::Server(run.shard_of(key)));
         let group_is_up = is_up(&Key::new(GROUP).expect("invalid key"));
         let workers = self.workers.borrow();
@@ -117,7 +118,7 @@ impl Workload for Partitions {
             self.check_soon(run, judge, (Rule::PartitionsHaveOwners, at), is_fine);
         }
         // A live worker that cannot hand over keeps more than its share.
-        let only_die = troubles.iter().all(|it| {
+        let only_die = injected.iter().all(|it| {
             matches!(it.fault, Fault::Kill | Fault::CrashLoop)
                 || matches!(it.target, Target::Records(_))
         });
@@ -126,7 +127,7 @@ impl Workload for Partitions {
         let healthy = workers.iter().enumerate().filter(|(at, _)| !is_hit(Target::Process(*at)));
         let owned: Vec<_> =
             healthy.filter_map(|(_, it)| Some(it.as_ref()?.borrow().len())).collect();
-        let have_their_sum = troubles.iter().any(|it| it.fault == Fault::CrashLoop)
+        let have_their_sum = injected.iter().any(|it| it.fault == Fault::CrashLoop)
             && owned.iter().sum::<usize>() >= share * owned.len();
         for (at, worker) in workers.iter().enumerate() {
             let has_share = worker.as_ref().is_none_or(|it| it.borrow().len() >= share);

@@ -28,7 +28,7 @@ pub(super) async fn claim(
     has_strays: bool,
 ) -> Result<Option<(Grant, Moment)>> {
     // ZooKeeper cannot return a token twice.
-    if task.run.plan.kind == Kind::ZooKeeper || !task.is_troubled() || task.dice.one_in(2) {
+    if task.run.plan.kind == Kind::ZooKeeper || !task.has_faults() || task.dice.one_in(2) {
         return gateway::claim(task, lock).await;
     }
     let (plan, asked) = (&task.run.plan, task.now());
@@ -36,8 +36,8 @@ pub(super) async fn claim(
     let lock = lock.clone().for_request(Some(RequestId::parse(&id, None)?));
     if has_strays && allows_strays(plan) && !task.dice.one_in(3) {
         for _ in 0..=task.dice.below(2) {
-            let times =
-                [(); 3].map(|()| task.dice.up_to(task.dice.pick(&[plan.tick(), plan.soon()])));
+            let times = [(); 3]
+                .map(|()| task.dice.up_to(task.dice.pick(&[plan.tick(), plan.prompt_time()])));
             tokio::spawn(stray(task.client.clone(), lock.clone(), times));
         }
         return gateway::claim(task, &lock).await;

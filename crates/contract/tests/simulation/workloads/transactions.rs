@@ -45,7 +45,7 @@ impl Connection for Link<'_> {
         values: &[String],
     ) -> Result<Option<String>, DatabaseError> {
         let failure = |cause: &str| DatabaseError { code: String::new(), cause: cause.into() };
-        let is_cut = || self.task.is_troubled() && self.task.dice.one_in(60);
+        let is_cut = || self.task.has_faults() && self.task.dice.one_in(60);
         pass(Duration::from_millis(1)).await;
         if !self.is_open && !self.database.is_autocommit() {
             let is_probe = matches!(sql, "BEGIN" | "ROLLBACK");
