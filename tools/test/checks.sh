@@ -60,7 +60,7 @@ check_clients() { # check_clients NAME…
     for name; do section "clients/$name/check.sh" within 1200 "clients/$name/check.sh"; done
 }
 
-lint() { cargo clippy --quiet "${build[@]}" --all-targets --test beside -- -D warnings; }
+lint() { cargo clippy --quiet "${build[@]}" --all-targets --test beside --test platforms -- -D warnings; }
 
 run_tests() {
     local summary status=0
