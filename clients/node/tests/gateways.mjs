@@ -102,8 +102,8 @@ test("a proxy may want a certificate of the client", async (context) => {
 
 test("the next gateway gets the rest of the wait", async (context) => {
   const [waits, clock] = [[], performance.now.bind(performance)];
-  // The answer of each gateway takes 20 s.
-  context.mock.method(performance, "now", () => clock() + 20_000 * waits.length);
+  // The answer of each gateway takes 2 s.
+  context.mock.method(performance, "now", () => clock() + 2_000 * waits.length);
   const slow = http.createServer(async (request, response) => {
     const { place, wait_ms: wait } = request.method === "GET" ? {} : await json(request);
     if (!place) response.writeHead(202).end('{"place":"p","held":true}'); // also a probe or the release
@@ -114,7 +114,7 @@ test("the next gateway gets the rest of the wait", async (context) => {
   context.after(() => slow.close());
   const client = new Client(Array(2).fill(`http://127.0.0.1:${slow.address().port}`));
   await assert.rejects(client.acquire("k"), { status: 422 });
-  assert.ok(waits[0] > 40_000 && waits[1] <= 30_000, `${waits}`);
+  assert.ok(waits[0] > 4_000 && waits[1] <= 3_000, `${waits}`);
 });
 
 test("a lock is released after a refusal", async () => {

@@ -116,12 +116,12 @@ class GatewaysTest(SiteTest):
                     raise TimeoutError
                 return 422, {}
 
-        # The answer of each gateway takes 20 s.
-        with clock_ahead(lambda: 20.0 * len(waits)):
+        # The answer of each gateway takes 2 s.
+        with clock_ahead(lambda: 2.0 * len(waits)):
             with self.assertRaises(Error):
                 Slow(*self.addresses).acquire("k")
-        self.assertGreater(waits[0], 40_000)
-        self.assertLessEqual(waits[1], 30_000)
+        self.assertGreater(waits[0], 4_000)
+        self.assertLessEqual(waits[1], 3_000)
 
     def test_a_lock_is_released_after_a_refusal(self):
         refusals = [(401, {"detail": "the file of the tokens is being replaced"})]
