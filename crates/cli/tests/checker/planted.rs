@@ -31,12 +31,8 @@ fn assert_found_at(url: &str, correct: &str, wrong: &str, verdict: &str) {
 }
 
 #[test]
-fn a_key_that_the_fast_path_ignores_is_found() {
-    assert_found(
-        "absent[2 * i], absent[2 * i + 1] = KEYS[6 * i - 4], KEYS[6 * i - 3]",
-        "absent[2*i],absent[2*i+1]=KEYS[i<count and 6*i-4 or 3],KEYS[6*i-3]",
-        "two holders",
-    );
+fn a_busy_key_that_a_batch_grants_is_found() {
+    assert_found("KEYS[2 * count + i], '0'", "KEYS[2 * count + i], '1'", "A rule was broken");
 }
 
 #[test]
