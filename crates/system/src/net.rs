@@ -50,12 +50,15 @@ pub async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
 /// Fails if the port already has a listener. Tokio sets `SO_REUSEADDR` only on Unix, because on
 /// Windows that option would steal the port from its owner.
 pub async fn listen(address: SocketAddr) -> io::Result<TcpListener> {
-    // `IPV6_V6ONLY` is on by default (Microsoft, "Dual-Stack Sockets for IPv6 Winsock
-    // Applications").
     #[cfg(windows)]
-    if address.is_ipv6() && address.ip().is_unspecified() {
+    if address.ip().is_unspecified() {
         let socket = windows::socket(address)?;
-        SockRef::from(&socket).set_only_v6(false)?;
+        // `IPV6_V6ONLY` is on by default (Microsoft, "Dual-Stack Sockets for IPv6 Winsock
+        // Applications").
+        if address.is_ipv6() {
+            SockRef::from(&socket).set_only_v6(false)?;
+        }
+        windows::make_exclusive(&socket)?;
         socket.bind(address)?;
         return socket.listen(128);
     }
@@ -222,8 +225,8 @@ mod windows {
 
     use tokio::net::{TcpSocket, TcpStream};
     use windows_sys::Win32::Networking::WinSock::{
-        IPPROTO_TCP, SIO_TCP_INITIAL_RTO, SOCKET, TCP_INITIAL_RTO_PARAMETERS, TCP_MAXRT,
-        WSAENOPROTOOPT, WSAIoctl, setsockopt,
+        IPPROTO_TCP, SIO_TCP_INITIAL_RTO, SO_EXCLUSIVEADDRUSE, SOCKET, SOL_SOCKET,
+        TCP_INITIAL_RTO_PARAMETERS, TCP_MAXRT, WSAENOPROTOOPT, WSAIoctl, setsockopt,
     };
 
     use crate::win32::size;
@@ -260,14 +263,25 @@ mod windows {
         }
     }
 
+    /// Without this, another process can bind a specific address on a wildcard listener's port, and
+    /// receives its connections (Microsoft, "Using `SO_REUSEADDR` and `SO_EXCLUSIVEADDRUSE`").
+    pub(super) fn make_exclusive(socket: &TcpSocket) -> io::Result<()> {
+        set_option(socket, SOL_SOCKET, SO_EXCLUSIVEADDRUSE, 1)
+    }
+
     /// See Microsoft, "`IPPROTO_TCP` socket options". Wine lacks the option and keeps its default.
     pub(super) fn limit_retransmission(stream: &TcpStream, seconds: i32) -> io::Result<()> {
-        let value = (&raw const seconds).cast();
+        match set_option(stream, IPPROTO_TCP, TCP_MAXRT, seconds) {
+            Err(error) if error.raw_os_error() == Some(WSAENOPROTOOPT) => Ok(()),
+            result => result,
+        }
+    }
+
+    fn set_option(socket: &impl AsRawSocket, level: i32, name: i32, value: i32) -> io::Result<()> {
         // SAFETY: The socket is open, and the value has 4 bytes.
-        if unsafe { setsockopt(raw(stream), IPPROTO_TCP, TCP_MAXRT, value, 4) } == 0 {
+        if unsafe { setsockopt(raw(socket), level, name, (&raw const value).cast(), 4) } == 0 {
             return Ok(());
         }
-        let error = io::Error::last_os_error();
-        if error.raw_os_error() == Some(WSAENOPROTOOPT) { Ok(()) } else { Err(error) }
+        Err(io::Error::last_os_error())
     }
 }

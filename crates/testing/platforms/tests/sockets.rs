@@ -5,12 +5,26 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
 use leasehold_system::{BACKEND, Backend, net};
+use tokio::net::TcpSocket;
 
 #[tokio::test]
 async fn a_second_listener_does_not_get_the_port() {
     let first = net::listen((Ipv4Addr::LOCALHOST, 0).into()).await.unwrap();
     let error = net::listen(first.local_addr().unwrap()).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::AddrInUse);
+}
+
+#[tokio::test]
+async fn nobody_can_take_one_address_from_a_wildcard_listener() {
+    let wildcard = net::listen((Ipv4Addr::UNSPECIFIED, 0).into()).await.unwrap();
+    let loopback = (Ipv4Addr::LOCALHOST, wildcard.local_addr().unwrap().port()).into();
+    TcpSocket::new_v4().unwrap().bind(loopback).unwrap_err();
+
+    // A gateway can still restart on its port after it has closed a connection.
+    let client = net::connect(loopback).await.unwrap();
+    let address = wildcard.local_addr().unwrap();
+    drop((wildcard.accept().await.unwrap(), wildcard, client));
+    net::listen(address).await.unwrap();
 }
 
 #[tokio::test]
