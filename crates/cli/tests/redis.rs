@@ -252,6 +252,21 @@ fn inspect_explains_that_a_server_may_have_forgotten_a_hold() {
 }
 
 #[test]
+fn a_freeze_reports_that_a_crash_would_lift_it() {
+    let (stock, persistent) = (Redis::options().stock(), Redis::options().append_only());
+    for (server, query, warnings) in
+        [(stock.clone(), "", 1), (stock, "?durability=none", 0), (persistent, "", 0)]
+    {
+        let redis = server.start();
+        let lab = Lab::patient(format!("{}{query}", redis.url()));
+        let done = lab.run(&["freeze", "k", "--reason", "an audit"]);
+        assert_eq!(done.code, Some(0), "{done:?}");
+        assert_eq!(done.stderr.matches("a crash would lift").count(), warnings, "{done:?}");
+        assert_eq!(lab.run(&["run", "k", "--try", "--", "true"]).code, Some(75));
+    }
+}
+
+#[test]
 fn a_foreign_holder_is_waited_for_and_not_broken() {
     let redis = Redis::start();
     let lab = Lab::patient(format!("{}?share_keys=true", redis.url()));

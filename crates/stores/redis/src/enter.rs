@@ -257,6 +257,9 @@ impl Redis {
             }
             // Nobody repeats a freeze's request, so even its place in the queue must last.
             let is_freeze = terms.confirm() == Confirm::Freeze && enter != Enter::Try;
+            if is_freeze && enter == Enter::Wait {
+                route.warn_if_freeze_is_volatile().await?;
+            }
             let lasts = |entered: &Entered| match entered {
                 Entered::Behind(_) => is_freeze,
                 other => matches!(other, Entered::Held(_)),

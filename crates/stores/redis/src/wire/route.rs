@@ -83,6 +83,19 @@ impl Route {
         !self.live.config.accepts_loss && self.live.config.replicas == 0
     }
 
+    /// A freeze is accepted on every server, because an operator may need it during an incident.
+    pub(in super::super) async fn warn_if_freeze_is_volatile(&self) -> Result<(), Failure> {
+        if self.checks_durability() && self.live.wire.settings(ANY_AGE).await?.is_volatile() {
+            let store = &self.live.config;
+            tracing::warn!(
+                %store,
+                "the server has neither a replica nor an append-only file, so a crash would lift \
+                 the freeze. Set `appendonly yes` on the server"
+            );
+        }
+        Ok(())
+    }
+
     /// Whether a grant with this requirement counts only after [`Route::run_confirmed`].
     pub(in super::super) async fn must_confirm(&self, confirm: Confirm) -> Result<bool, Failure> {
         Ok(self.live.sentinels.is_some() || self.waits_for(confirm).await?)

@@ -42,6 +42,11 @@ impl Settings {
         self.replicas > 0 && self.may_wait
     }
 
+    /// Whether the server reports that a crash loses its recent writes.
+    pub(super) fn is_volatile(&self) -> bool {
+        self.replicas == 0 && fact(&self.info, "aof_enabled") == Some("0")
+    }
+
     /// Fails if the server may evict keys without a TTL.
     pub(super) fn keeps_locks(&self) -> Result<(), Failure> {
         let Some(policy) = self.eviction.as_ref().filter(|it| it.starts_with("allkeys")) else {
