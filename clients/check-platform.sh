@@ -210,7 +210,7 @@ check_java() {
 
 check_go() {
     local build=(env GOFLAGS=-buildvcs=false GOWORK=off CGO_ENABLED=0 ${WINE:+GOOS=windows GOARCH=amd64} go)
-    cp "$root"/clients/go/{go.mod,*.go} .
+    cp -R "$root"/clients/go/{go.mod,*.go,internal} .
     mkdir readme
     awk '/^```/ && inside { exit } inside; /^```go/ { inside = 1 }' "$root/clients/go/README.md" |
         grep -v /embedded >readme/main.go

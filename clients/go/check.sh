@@ -28,6 +28,8 @@ paths=("$(go list -m)" "$(go -C embedded list -m)")
 gofmt -d . ../corpus/go ../mixed ../../docs/examples/go | (! grep '')
 [[ $(go list -f '{{len .CgoFiles}}' .) == 0 ]]
 go vet . ./idempotency ./leaseholdtest ./internal/...
+# ../check-platform.sh builds these tests without the files that need Linux.
+GOOS=windows go vet -tags systems .
 go vet ../mixed/contender.go
 go vet ../mixed/runs/runner.go
 go vet ../mixed/faults/runner.go

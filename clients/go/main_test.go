@@ -169,3 +169,27 @@ func (s *transcript) count(part string) int {
 	defer s.mu.Unlock()
 	return strings.Count(string(s.text), part)
 }
+
+// total adds the values and the counts of a metric's series with this key.
+func total(c *Client, name, key string) (sum float64) {
+	metrics, err := c.Metrics(background)
+	if err != nil {
+		return -1
+	}
+	for _, metric := range metrics {
+		for _, series := range metric.Series {
+			if metric.Name == name && series.Labels["key"] == key {
+				sum += series.Value
+				for _, count := range series.Counts {
+					sum += float64(count)
+				}
+			}
+		}
+	}
+	return sum
+}
+
+func wantTotal(t *testing.T, c *Client, name, key string, sum float64) {
+	t.Helper()
+	eventually(t, func() bool { return total(c, name, key) == sum })
+}
