@@ -208,9 +208,11 @@ impl Backend {
                 let recent = remote.incidents(None).await?;
                 match since {
                     Some(since) => remote.incidents(Some(since(recent.now))).await,
-                    // A store that is less than a day old is listed from its start.
+                    // A store that is less than a day old is listed from its start. Earlier
+                    // incidents stay, because recording only starts when the first one is written.
                     None if recent.gaps == [RECORDING_STARTED] => {
-                        remote.incidents(Some(recent.complete_since)).await
+                        let since = recent.complete_since;
+                        Ok(Incidents { since, is_complete: true, gaps: Vec::new(), ..recent })
                     }
                     None => Ok(recent),
                 }

@@ -53,6 +53,7 @@ fn a_quick_sample() {
         "elect::a_leader_without_an_address_is_its_process",
         "scripts::a_grant_is_renewed_checked_and_released_by_other_processes",
         "shares::several_keys_are_held_together_or_not_at_all",
+        "history::a_failure_from_a_library_is_shown_with_its_reason",
     ]);
 }
 
