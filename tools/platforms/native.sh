@@ -35,10 +35,10 @@ natively() {
     "$@"
 }
 
-# The processes in turmoil have leases of a second, so no other test may take the processor from them.
+# The randomized checker uses leases of a second, so no other test may take the processor from it.
 in_two_passes() { # in_two_passes COMMAND OF CARGO…
-    "$@" -- --skip in_turmoil
-    "$@" -- in_turmoil --test-threads 1
+    "$@" -- --skip under_random_faults
+    "$@" -- under_random_faults --test-threads 1
 }
 
 test_here() { # test_here OPTION OF CARGO…
