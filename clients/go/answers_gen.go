@@ -230,7 +230,7 @@ type PastRun struct {
 	Duration *Duration `json:"duration_ms"`
 	// When the run or the last missed period ended.
 	Ended Time `json:"ended_unix_ms"`
-	// Why the run failed, as one line of plain text: an exception's type and message, "exit code N",
+	// Why the run failed, as one line of plain text: an exception's type and location, "exit code N",
 	// "killed by signal N" or "reached max_hold". Omitted if unknown.
 	FailureReason string `json:"failure_reason"`
 	// Whether Period is a time.

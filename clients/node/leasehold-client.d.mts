@@ -921,7 +921,7 @@ export interface Job {
   /** When the run ended. */
   ended_unix_ms: number | null;
   /**
-   * Why the run failed, as one line of plain text: an exception's type and message, `exit code N`,
+   * Why the run failed, as one line of plain text: an exception's type and location, `exit code N`,
    * `killed by signal N` or `reached max_hold`. Omitted if unknown.
    */
   failure_reason?: string | null;
@@ -986,7 +986,7 @@ export interface PastRun {
   /** When the run or the last missed period ended. */
   ended_unix_ms: number | null;
   /**
-   * Why the run failed, as one line of plain text: an exception's type and message, `exit code N`,
+   * Why the run failed, as one line of plain text: an exception's type and location, `exit code N`,
    * `killed by signal N` or `reached max_hold`. Omitted if unknown.
    */
   failure_reason?: string | null;

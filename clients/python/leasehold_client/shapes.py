@@ -128,7 +128,7 @@ class PastRunHead(TypedDict):
 class PastRun(PastRunHead, total=False):
     """A job run, or a series of consecutive missed periods."""
 
-    #: Why the run failed, as one line of plain text: an exception's type and message, `exit code
+    #: Why the run failed, as one line of plain text: an exception's type and location, `exit code
     #: N`, `killed by signal N` or `reached max_hold`. Omitted if unknown.
     failure_reason: str | None
     #: The number of the signal that killed a failed run's command.
@@ -217,7 +217,7 @@ class JobStatus(JobStatusHead, total=False):
     actions: list[OperatorAction] | None
     #: The start of the period in which the next run is expected.
     due_unix_ms: int
-    #: Why the run failed, as one line of plain text: an exception's type and message, `exit code
+    #: Why the run failed, as one line of plain text: an exception's type and location, `exit code
     #: N`, `killed by signal N` or `reached max_hold`. Omitted if unknown.
     failure_reason: str | None
     #: The job's most severe condition: `failed`, `overdue` or `too_long`, which are alarms, or

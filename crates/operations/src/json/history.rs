@@ -159,7 +159,7 @@ pub struct PastRun {
     /// The number of the signal that killed a failed run's command.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signal: Option<i32>,
-    /// Why the run failed, as one line of plain text: an exception's type and message, `exit code
+    /// Why the run failed, as one line of plain text: an exception's type and location, `exit code
     /// N`, `killed by signal N` or `reached max_hold`. Omitted if unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure_reason: Option<String>,

@@ -39,7 +39,7 @@ public final class Job extends Answer {
     }
 
     /**
-     * Why the run failed, as one line of plain text: an exception's type and message, {@code exit code N},
+     * Why the run failed, as one line of plain text: an exception's type and location, {@code exit code N},
      * {@code killed by signal N} or {@code reached max_hold}. Omitted if unknown.
      */
     public Optional<String> failureReason() {
