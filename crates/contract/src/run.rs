@@ -7,7 +7,7 @@ use std::sync::Mutex;
 use std::thread;
 use std::time::Duration;
 
-use crate::cases::{Case, NAMES, progress_time};
+use crate::cases::{Case, NAMES, longest_progress_time};
 use crate::needs::{Need, unmet_in};
 use crate::{Bench, CASES};
 use leasehold_torture::turmoil;
@@ -60,7 +60,7 @@ fn run_case<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) -> Outcome {
         let case = case_named(name);
         let bench = bench().await;
         let limit = CASE_TIMEOUT + Duration::from_secs(30) * turmoil::rounds();
-        let limit = limit + progress_time().unwrap_or_default().saturating_sub(CASE_TIMEOUT / 2);
+        let limit = limit + longest_progress_time().saturating_sub(CASE_TIMEOUT / 2);
         let ended = tokio::time::timeout(limit, unmet_in((case.run)(&bench))).await;
         ended.unwrap_or_else(|_| panic!("{name} timed out after {limit:?}"))
     };

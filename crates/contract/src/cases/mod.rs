@@ -7,7 +7,7 @@ use std::fmt;
 
 use futures::future::BoxFuture;
 
-pub(crate) use self::progress::progress_time;
+pub(crate) use self::progress::longest_progress_time;
 use crate::{Bench, needs};
 
 /// A test of one guarantee in the store contract.

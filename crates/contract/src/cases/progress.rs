@@ -13,6 +13,8 @@ use crate::actor::{claim, client, key, renewable_ttl};
 use crate::needs::{Need, lacks};
 
 const ONE_WAY_DELAY: Duration = Duration::from_millis(150);
+/// If the machine stalls, the case starts over with leases that are longer by the next factor.
+const STRETCHES: [u64; 3] = [1, 2, 4];
 
 /// A register's clients race to write one value, and the nearest would always win. Other stores
 /// keep an unbounded queue on the server.
@@ -38,8 +40,7 @@ pub(crate) async fn a_distant_holder_survives_many_nearby_waiters(bench: &dyn Be
         proxy.delay(Direction::Requests, ONE_WAY_DELAY);
         proxy.delay(Direction::Replies, ONE_WAY_DELAY);
     }
-    // If the machine stalls, start over with longer leases.
-    for stretch in [1, 2, 4] {
+    for stretch in STRETCHES {
         let ttl = renewable_ttl(&*near, 10 * stretch);
         let mut waiters = Vec::new();
         for handle in &handles {
@@ -98,8 +99,13 @@ async fn outlasts(
     Ok(())
 }
 
+/// How long all attempts of the long version can take, or zero if it was not requested.
+pub(crate) fn longest_progress_time() -> Duration {
+    STRETCHES.iter().filter_map(|_| progress_time()).sum()
+}
+
 /// The duration of the long version of the distant holder case, if requested.
-pub(crate) fn progress_time() -> Option<Duration> {
+fn progress_time() -> Option<Duration> {
     let seconds = std::env::var("LEASEHOLD_PROGRESS_SECONDS").ok()?;
     Some(Duration::from_secs(seconds.parse().expect("LEASEHOLD_PROGRESS_SECONDS is not a number")))
 }
