@@ -34,6 +34,9 @@ pub enum Call {
     Amend,
     Reserve,
     Read,
+    /// The `read` of the record that closes a store after a move. Clients repeat it on a timer, so
+    /// it must not be counted as another read, or consume a fault that is meant for one.
+    ReadClosed,
     Write,
     Take,
     /// Also covers `revoke_waiter`.
@@ -419,8 +422,9 @@ impl Store for Chaos {
     }
 
     async fn read(&self, key: &Key) -> Result<Reading> {
+        let call = if key.as_str() == "leasehold:closed" { Call::ReadClosed } else { Call::Read };
         let key = key.clone();
-        self.intercept(Call::Read, |store| async move { store.read(&key).await }).await
+        self.intercept(call, |store| async move { store.read(&key).await }).await
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
