@@ -50,7 +50,6 @@ pub(crate) use self::schema::*;
 pub(crate) use self::serve::*;
 pub(crate) use self::sharing::*;
 pub(crate) use self::torture::*;
-use crate::exit;
 
 /// Run commands under a distributed lock
 ///
@@ -205,7 +204,7 @@ pub(crate) enum Verb {
     /// ignores INT, TERM, HUP and QUIT. The protocol is documented in docs/pipe.md. Clients locate
     /// this executable through `LEASEHOLD_PROGRAM` or `PATH`.
     #[cfg(feature = "pipe")]
-    #[command(after_long_help = exit::ELSEWHERE)]
+    #[command(after_long_help = crate::exit::ELSEWHERE)]
     Pipe,
     /// Reject stale writes with fencing tokens
     ///
@@ -222,7 +221,7 @@ pub(crate) enum Verb {
     Move(MoveArgs),
     Reshard(ReshardArgs),
     #[cfg(feature = "postgres")]
-    #[command(after_long_help = exit::ELSEWHERE)]
+    #[command(after_long_help = crate::exit::ELSEWHERE)]
     Schema(SchemaArgs),
     Torture(TortureArgs),
     Demo(DemoArgs),
