@@ -3,7 +3,7 @@
 #     tools/go-modules.sh FILES               adds leasehold-VERSION-goproxy.zip, a folder for GOPROXY=file://
 #     tools/go-modules.sh --tag FILES         makes the tags by which `go get` finds what that zip has
 #     tools/go-modules.sh --address ADDRESS   gives the modules in the tree their paths, and the version of Cargo.toml
-#     tools/go-modules.sh --checkout [FILES]  writes leasehold/embedded to target/go-embedded, and the adapters beside it;
+#     tools/go-modules.sh --checkout [FILES]  writes the modules with their short paths to target/go-*;
 #                                             without FILES, it compiles the program for this machine
 # It needs no Go.
 set -euo pipefail
@@ -149,9 +149,14 @@ for_checkout() { # for_checkout [FILES]
     local files=${1:-$work/files} name to replaces=
     [[ -n ${1-} ]] || { mkdir "$files" && "$root/tools/pipe.sh" "$files"; }
     client=leasehold embedded=leasehold/embedded
+    # In a release, the client imports its own packages by their published paths.
+    copy_client "$root/clients/go" "$work/client"
+    rename_in "$work/client"
     make_embedded "$files" "$work/embedded"
     copy_adapters
     mkdir -p "$root/target"
+    rm -rf "$root/target/go-client"
+    mv "$work/client" "$root/target/go-client"
     for name in embedded "${ADAPTERS[@]}"; do
         # A major version from 2 on would need a suffix, and the user's `replace` makes the number idle.
         edit 's/^(require |[[:blank:]])leasehold .*/\1leasehold v0.0.0/' "$work/$name/go.mod"
@@ -161,7 +166,7 @@ for_checkout() { # for_checkout [FILES]
         replaces+=" -replace 'leasehold/$name=$to'"
     done
     echo "Wrote $root/target/go-*. In the folder of your module, run:"
-    echo "go mod edit -replace 'leasehold=$root/clients/go'$replaces"
+    echo "go mod edit -replace 'leasehold=$root/target/go-client'$replaces"
 }
 
 published_paths() {

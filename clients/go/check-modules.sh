@@ -51,6 +51,7 @@ echo "A program with replace works after a release:"
 cd "$work/old"
 printf 'module old\n\ngo 1.21\n' >go.mod
 eval "$("$tree/tools/go-modules.sh" --checkout "$tree/files" | grep '^go mod edit')"
+printf 'package main\n\nimport (\n\t_ "leasehold/idempotency"\n\t_ "leasehold/leaseholdtest"\n)\n' >packages.go
 go mod tidy
 go mod vendor
 takes_a_lock
