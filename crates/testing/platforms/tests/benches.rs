@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, FutureExt as _};
-use leasehold::Key;
 use leasehold::store::Store;
 use leasehold::stores::{self, Memory};
+use leasehold::{Client, Key};
 use leasehold_contract::{Bench, Link, Proxied, Reach, Server, worker};
 use leasehold_proxy::Proxy;
 use leasehold_store::url::StoreUrl;
@@ -43,18 +43,26 @@ pub(crate) async fn sqlite() -> StoreBench {
     StoreBench { url, place: Place::Folder(folder), password: None }
 }
 
-#[expect(clippy::unused_async, reason = "the suite awaits each bench")]
 pub(crate) async fn redis() -> StoreBench {
+    await_quarantine(&url_of(REDIS)).await;
     let prefix = fresh_name() + "/";
     on_server(&url_of(REDIS), &format!("timeout=10s&prefix={prefix}"), Place::Prefix(prefix))
 }
 
 /// A prefix leaves no room for the longest keys. So such a case gets a whole database, emptied.
-#[expect(clippy::unused_async, reason = "the suite awaits each bench")]
 pub(crate) async fn redis_database(number: u8) -> StoreBench {
     let url = format!("{}/{number}", url_of(REDIS));
     redis::cmd("FLUSHDB").exec(&mut redis_connection(&url)).expect("empties");
+    await_quarantine(&url).await;
     on_server(&url, "timeout=10s", Place::Prefix(String::new()))
+}
+
+/// A new or flushed database grants no locks at first, but the cases expect a free key at once.
+async fn await_quarantine(url: &str) {
+    let builder = Client::builder().url(&format!("{url}?timeout=10s")).history(false);
+    let client = builder.build().expect("invalid client");
+    let guard = client.mutex(fresh_name()).expect("invalid key").lock().await;
+    guard.expect("failed to lock").release().await.expect("failed to release");
 }
 
 fn redis_connection(url: &str) -> redis::Connection {

@@ -231,7 +231,7 @@ fn a_fenced_file_has_one_writer_at_a_time_and_refuses_stale_ones() {
 #[test]
 fn a_ledger_refuses_stale_writers_of_all_its_handles() {
     let folder = folder();
-    let path = folder.path().join("new").join("fences.db");
+    let path = folder.path().join("fences.db");
     let [one, other] = [(); 2].map(|()| SqliteLedger::open(&path).unwrap());
     one.advance_blocking("r", Fence::new(6)).unwrap();
     assert_eq!(other.advance_blocking("r", Fence::new(5)).unwrap_err().kind(), ErrorKind::Stale);
