@@ -18,7 +18,10 @@ async fn a_second_listener_does_not_get_the_port() {
 async fn nobody_can_take_one_address_from_a_wildcard_listener() {
     let wildcard = net::listen((Ipv4Addr::UNSPECIFIED, 0).into()).await.unwrap();
     let loopback = (Ipv4Addr::LOCALHOST, wildcard.local_addr().unwrap().port()).into();
-    TcpSocket::new_v4().unwrap().bind(loopback).unwrap_err();
+    let error = TcpSocket::new_v4().unwrap().bind(loopback).unwrap_err();
+    // Wine also rejects this if the listener is not exclusive, but with `AddrInUse`.
+    let expected = if cfg!(windows) { ErrorKind::PermissionDenied } else { ErrorKind::AddrInUse };
+    assert_eq!(error.kind(), expected);
 
     // A gateway can still restart on its port after it has closed a connection.
     let client = net::connect(loopback).await.unwrap();
