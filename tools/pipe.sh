@@ -14,7 +14,6 @@ cd "$(dirname "$0")/.."
 source tools/install.sh
 source tools/cross.sh
 
-readonly LARGEST=20000000
 features=${PIPE_FEATURES:-default-stores} profile=${RELEASE_PROFILE:-pipe} target=${2-}
 [[ -n $target && $target != --dev ]] || target=$(rustc --print host-tuple)
 machine=${target%%-*} name=leasehold-pipe
@@ -34,12 +33,6 @@ else
     program=${CARGO_TARGET_DIR:-target}/$target/${profile/#dev/debug}/$name
 fi
 
-size=$(($(wc -c <"$program")))
-if [[ $profile:$features == pipe:default-stores ]] && ((size > LARGEST)); then
-    echo "pipe.sh: $program has $size bytes, and may have $LARGEST; see [profile.pipe] in Cargo.toml" >&2
-    exit 1
-fi
-
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 cp "$program" LICENSE-APACHE LICENSE-MIT "$stage"
@@ -47,4 +40,4 @@ cp "$program" LICENSE-APACHE LICENSE-MIT "$stage"
 archive=$out/leasehold-pipe-$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml)-$platform.tar.gz
 # The fastest level, because the unoptimised program is large, and the packages pack it again.
 tar -C "$stage" -cf - "$name" LICENSE-APACHE LICENSE-MIT LICENSE-THIRD-PARTY | gzip -1 >"$archive"
-echo "$archive: the program has $size bytes"
+echo "$archive: the program has $(($(wc -c <"$program"))) bytes"

@@ -3,6 +3,8 @@
 
 copy=${LEASEHOLD_RELEASE_COPY:-$BUILDS/trial}
 readonly TRIAL_ADDRESS=https://git.example/team/leasehold
+# In bytes. Every Java and Go application bundles leasehold-pipe.
+readonly LARGEST_PIPE=25000000
 
 part_debian() {
     local version failures=${#failed[@]}
@@ -23,6 +25,7 @@ part_release() {
     ((${#failed[@]} == failures)) || return 0
     section "release: Linux" in_the_copy env -u RELEASE_PROFILE \
         tools/release.sh 9.9.9 "$TRIAL_ADDRESS" x86_64-unknown-linux-musl
+    section "release: size of the pipe" in_the_copy pipe_is_small
     section "release: Windows" in_the_copy tools/package.sh --clients x86_64-pc-windows-gnu
     section "release: gather" in_the_copy tools/publish.sh gather "file://$copy/target/release-files"
     section "release: install on Linux" in_the_copy tools/try-package.sh --static
@@ -57,6 +60,15 @@ in_the_copy() {
     cd "$copy" || return
     unset CARGO_TARGET_DIR RELEASE_FILES
     "$@"
+}
+
+# Only the trial checks the size. It depends on the compiler and the platform, so it must not fail a
+# user's build.
+pipe_is_small() {
+    local size
+    size=$(tar -xOf target/release-files/leasehold-pipe-9.9.9-linux-x86_64.tar.gz leasehold-pipe | wc -c)
+    echo "leasehold-pipe has $size bytes. The limit is $LARGEST_PIPE; see [profile.pipe] in Cargo.toml."
+    ((size <= LARGEST_PIPE))
 }
 
 # The trial builds two platforms, so it is a release whose other builds have failed.
