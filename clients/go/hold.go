@@ -200,7 +200,7 @@ func (h *Hold) end(isResult bool, notify func(began time.Time) error) error {
 			h.pipe.forget(number)
 		}
 		if !held {
-			h.pipe.releaseAsync(h.numbers)
+			h.pipe.releaseAsync(h.numbers, field{"overdue", errors.Is(h.Err(), errDeadlinePassed)})
 		}
 		h.pipe.mu.Unlock()
 		if held {
@@ -406,8 +406,8 @@ func (p *pipe) forget(number int64) {
 }
 
 // releaseAsync releases holds without waiting for the responses.
-func (p *pipe) releaseAsync(numbers []int64) {
+func (p *pipe) releaseAsync(numbers []int64, fields ...field) {
 	for _, number := range numbers {
-		p.send(onHold("release", number), nil)
+		p.send(onHold("release", number, fields...), nil)
 	}
 }

@@ -84,3 +84,14 @@ func TestALossInAnOutageCounts(t *testing.T) {
 	relay.step("restart")
 	eventually(t, func() bool { return total(c, "leasehold_losses_total", "*") > 0 })
 }
+
+func TestALossThatOnlyTheClientNoticesCounts(t *testing.T) {
+	t.Parallel()
+	c := open(t, "memory:")
+	wantTotal(t, c, "leasehold_held", "*", 0)
+	h := acquire(t, c, "k", long)
+	moveDeadline(h, 24*time.Hour, 24*time.Hour)
+	want(t, h.Release(), ErrLost)
+	wantTotal(t, c, "leasehold_held", "*", 0)
+	wantTotal(t, c, "leasehold_losses_total", "*", 1)
+}

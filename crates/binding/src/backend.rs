@@ -52,11 +52,6 @@ impl Backend {
         }
     }
 
-    /// See [`EngineOptions::for_parent`]. Only the pipe opens gateways.
-    pub(crate) fn is_for_parent(&self) -> bool {
-        !matches!(self, Self::Store(engine) if !engine.for_parent)
-    }
-
     pub(crate) async fn close(&self) -> Result<()> {
         match self {
             Self::Store(engine) => engine.try_close().await,

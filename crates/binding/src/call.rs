@@ -131,6 +131,7 @@ pub struct Call {
     within: Option<Vec<i64>>,
     away: Option<Away>,
     token: Option<String>,
+    overdue: Option<bool>,
     ok: Option<bool>,
     code: Option<i32>,
     failure_reason: Option<String>,
@@ -268,7 +269,7 @@ impl Call {
             | Operation::End
             | Operation::Finish
             | Operation::Proclaim
-            | Operation::Detach => self.operate_on_hold(handles, backend()?.is_for_parent())?,
+            | Operation::Detach => self.operate_on_hold(handles, backend()?)?,
             _ => match &*backend()? {
                 Backend::Store(engine) => self.in_store(handles, Arc::clone(engine))?,
                 #[cfg(feature = "gateway")]
@@ -355,8 +356,8 @@ impl Call {
         })
     }
 
-    fn operate_on_hold(mut self, handles: &Arc<Handles>, for_parent: bool) -> Result<Work> {
-        let Self { op, ok, code, .. } = self;
+    fn operate_on_hold(mut self, handles: &Arc<Handles>, backend: Arc<Backend>) -> Result<Work> {
+        let Self { op, ok, code, overdue, .. } = self;
         let number = required_id(self.hold, "hold")?;
         let hold = handles.hold(number)?;
         Ok(match op {
@@ -390,8 +391,8 @@ impl Call {
             _ => {
                 handles.take_hold(number);
                 let release = async move {
-                    if for_parent {
-                        hold.await_imminent_loss().await;
+                    if overdue == Some(true) {
+                        Box::pin(hold.count_as_overdue(backend.metrics())).await;
                     }
                     Ok(Reply::Value(hold.release().await.into()))
                 };

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use leasehold::metrics::DetachedMetrics;
 use leasehold::{Client, Fence, Grant, Guard, Key, Leader, OuterHold, Processing, Released, Turn};
 use leasehold_operations::RunInfo;
 use parking_lot::Mutex;
@@ -24,8 +25,8 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 /// When serving a parent process over the pipe, the parent's deadline for a hold may be this much
 /// earlier than ours, because of the pipe's latency.
 const MAX_PARENT_SKEW: Duration = Duration::from_millis(250);
-/// The skew on a machine that is not overloaded.
-const USUAL_PARENT_SKEW: Duration = Duration::from_millis(10);
+/// The `cause` of a loss that only the parent process noticed, or that it failed to notice.
+pub(crate) const PARENT_STALLED: &str = "the application stood still";
 
 /// The result of a successful call.
 #[derive(Debug)]
@@ -222,14 +223,17 @@ impl Hold {
         }
     }
 
-    /// If the hold is about to be lost, waits until it is.
+    /// Makes sure that a loss is counted after the parent process's own deadline has passed.
     ///
-    /// The parent process's deadline is rounded down, so it may release a hold that it considers
-    /// lost just before our deadline. Without this wait, metrics and history would miss that loss.
-    pub(crate) async fn await_imminent_loss(&self) {
+    /// If our deadline is about to pass too, this waits for it, so that the metrics and the history
+    /// get the real cause.
+    pub(crate) async fn count_as_overdue(&self, metrics: &DetachedMetrics) {
         let left = self.remaining();
-        if !left.is_zero() && left < USUAL_PARENT_SKEW {
-            Box::pin(tokio::time::sleep(left)).await;
+        if !left.is_zero() && left < MAX_PARENT_SKEW {
+            tokio::time::sleep(left).await;
+        }
+        if !self.remaining().is_zero() {
+            metrics.lost(&self.key, PARENT_STALLED);
         }
     }
 

@@ -21,7 +21,7 @@ const ONE_KEY: [&str; 2] = ["newest", "sequence"];
 
 /// The name, type and description of each field that the engine (`leasehold-binding`) reads itself.
 /// They override request fields of the same name, whose comments describe the gateway.
-const COMMON: [(&str, &str, &str); 23] = [
+const COMMON: [(&str, &str, &str); 24] = [
     ("key", "string", "The key."),
     ("keys", "string[]", "One or more keys."),
     ("prefix", "string", "The key prefix."),
@@ -46,6 +46,11 @@ const COMMON: [(&str, &str, &str); 23] = [
     ),
     ("hold", "integer", "A hold id."),
     ("holds", "integer[]", "A list of hold ids."),
+    (
+        "overdue",
+        "boolean",
+        "Whether your own deadline for the hold has passed. The child then counts the loss.",
+    ),
     ("stream", "integer", "A stream id."),
     ("outage", "integer", "An outage id."),
     ("token", "string", "The token from `detach`."),
@@ -142,7 +147,7 @@ impl Schema {
         self.plain("remaining", "holds", value);
         let value = "whether you still had the hold. A leader resigns, a job is abandoned without \
                      a result, and an idempotency key becomes free again.";
-        self.plain("release", "hold", value);
+        self.plain("release", "hold overdue", value);
         let value = "`null`: the job run is recorded and its hold is released. Without `ok`, the \
                      job is abandoned as with `release`, except that a lost hold fails with \
                      `lost`. After any problem, another client may also run the job.";

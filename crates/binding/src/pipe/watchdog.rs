@@ -16,7 +16,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::lines::Outbox;
 use crate::handles::Handles;
-use crate::hold::Hold;
+use crate::hold::{Hold, PARENT_STALLED};
 
 /// How long a new hold goes without a watcher task. Most holds in a busy service are released
 /// sooner, and never need one.
@@ -152,7 +152,7 @@ impl HoldWatchdog {
                 "the application has not checked on a lock for a full TTL, releasing it"
             );
             if let (Ok(backend), Ok(key)) = (self.handles.backend(1), Key::new(key)) {
-                backend.metrics().lost(&key, "the application stood still");
+                backend.metrics().lost(&key, PARENT_STALLED);
             }
         }
         hold.abandon_run();

@@ -258,11 +258,11 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
     }
 
     final boolean sendRelease() {
-        return wasHeld(session.finish(lease, Fields.op("release")));
+        return wasHeld(session.release(lease));
     }
 
     private CompletableFuture<Boolean> sendReleaseAsync() {
-        Call call = session.finish(lease, Fields.op("release"));
+        Call call = session.release(lease);
         return lease.whyLost() == null ? session.toFuture(call, this::wasHeld)
                 : CompletableFuture.completedFuture(false);
     }

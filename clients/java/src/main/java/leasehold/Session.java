@@ -213,6 +213,11 @@ final class Session {
         });
     }
 
+    Call release(Lease lease) {
+        Fields request = Fields.op("release");
+        return finish(lease, lease.isOverdue() ? request.with("overdue", true) : request);
+    }
+
     /** Sends {@code release}, {@code end} or {@code finish} for a finished lease, even if the client is closed. */
     Call finish(Lease lease, Fields request) {
         Call call = Call.of(pipe, calls, request);
@@ -248,7 +253,7 @@ final class Session {
     void discard(Grant grant) {
         for (Lease lease : grant.leases()) {
             lease.end();
-            finish(lease, Fields.op("release"));
+            release(lease);
         }
     }
 
@@ -282,14 +287,13 @@ final class Session {
 
     /** Releases the holds that no running block relies on. */
     void releaseUnused() {
-        leases.values().stream().filter(lease -> !lease.isInUse() && !lease.hasEnded())
-                .forEach(lease -> finish(lease, Fields.op("release")));
+        leases.values().stream().filter(lease -> !lease.isInUse() && !lease.hasEnded()).forEach(this::release);
     }
 
     /** Tells the child to release all remaining holds and exit. */
     void close() {
         // The child releases other holds in bulk, but it would record an unreleased run as "died".
-        leases.values().stream().filter(Lease::isRun).forEach(lease -> finish(lease, Fields.op("release")));
+        leases.values().stream().filter(Lease::isRun).forEach(this::release);
         pipe.close();
     }
 

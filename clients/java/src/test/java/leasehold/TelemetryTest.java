@@ -26,6 +26,7 @@ import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import leasehold.internal.Metric;
@@ -83,6 +84,18 @@ class TelemetryTest {
         awaitSeries("leasehold_held\\{.*} 0.0");
         client.close();
         assertEquals("", prometheus.scrape());
+    }
+
+    @Test
+    void aLossThatOnlyTheClientNoticesCounts() throws Exception {
+        AtomicLong wallClock = new AtomicLong();
+        Leasehold client = site.keep(site.builder("memory:").wallClock(wallClock::get).open());
+        new LeaseholdMetrics(client).bindTo(prometheus);
+        Hold hold = client.acquire("k", Site.LONG);
+        wallClock.set(Duration.ofDays(1).toMillis());
+        assertThrows(LostException.class, hold::close);
+        awaitSeries("leasehold_held\\{.*} 0.0");
+        awaitSeries("leasehold_losses_total\\{.*} 1.0");
     }
 
     @Test

@@ -10,6 +10,8 @@ import java.util.function.Supplier;
 
 /** Tracks a hold's deadline and whether it is lost. No method blocks or runs user code while holding the monitor. */
 public final class Lease {
+    private static final String OVERDUE = "it was not renewed in time, or reached its `maxHold`";
+
     private final long number;
     private final String key;
     private final long fence;
@@ -102,7 +104,7 @@ public final class Lease {
     private long left(Moment now) {
         long left = deadline == null ? 0 : now.until(deadline);
         if (deadline != null && left <= 0) {
-            lose("it was not renewed in time, or reached its `maxHold`");
+            lose(OVERDUE);
         }
         return hasEnded || whyLost != null ? 0 : left;
     }
@@ -139,6 +141,11 @@ public final class Lease {
             users++;
         }
         lose("its client was closed");
+    }
+
+    /** Whether the hold was lost because its deadline passed, which the child may not have noticed. */
+    public synchronized boolean isOverdue() {
+        return OVERDUE.equals(whyLost);
     }
 
     public synchronized boolean isRecalled() {
