@@ -4,6 +4,7 @@ use std::future::{pending, ready};
 use std::sync::Arc;
 use std::time::Duration;
 
+use leasehold::internal::RequestId;
 use leasehold::stores::Memory;
 use leasehold::{Claimed, Client, Grant, Lock, clock};
 use leasehold_torture::chaos::{Call, Chaos, Fault};
@@ -78,6 +79,29 @@ async fn a_slow_store_renews_a_detached_hold() {
     };
     let (renewed, ()) = futures::join!(alice.renew(&grant), answering);
     assert!(renewed.expect("the renewal failed").is_some());
+}
+
+/// Each failed request would otherwise add an endless retry loop to an overloaded store.
+#[tokio::test(start_paused = true)]
+async fn the_cleanup_of_a_failed_claim_ends_on_a_slow_store() {
+    clock::simulate();
+    for id in [None, RequestId::parse(&"7".repeat(32), None).ok()] {
+        let store = Chaos::new(Arc::new(Memory::new()));
+        let alice = client_for(&store).build().unwrap();
+        store.always(Call::Enter, Fault::DropReply);
+        alice.try_claim(&alice.mutex("k").unwrap().for_request(id)).await.unwrap_err();
+        store.all(Fault::HoldReply);
+        let silence = || clock::now().since(store.log().last().unwrap().at);
+        for _ in 0..200 {
+            // sleep: the clock is simulated. Each response takes at least half a TTL.
+            tokio::time::sleep(TTL / 10).await;
+            if silence() >= TTL / 2 {
+                store.let_go();
+            }
+        }
+        assert!(silence() > TTL * 10, "it is still retrying, with the request id {id:?}");
+        assert!(store.count(Call::Close) > 0);
+    }
 }
 
 /// Some stores keep a connection for each session.

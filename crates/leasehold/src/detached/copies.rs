@@ -112,7 +112,8 @@ impl Client {
         };
         let Some(tag) = first.tag() else { return Ok(None) };
         let (topic, key) = ([&b"member"[..], &tag.0], grant.key().to_string());
-        let earlier = propose(&first.handle().shared, &topic, key, grant.ttl()).await?;
+        let shared = &first.handle().shared;
+        let earlier = propose(shared, &topic, key, grant.ttl(), shared.short_timeout()).await?;
         let is_earlier = |member: &&Lock| Some(member.key().as_str()) == earlier.as_deref();
         match members.iter().find(is_earlier).filter(|member| member.key() != grant.key()) {
             Some(member) => self.earlier_hold(member).await,
@@ -145,7 +146,7 @@ impl Client {
         (grant.custody, grant.is_place) = (Custody::Adopted, true);
         grant.has_short_lease = handle.shared.uses_short_lease(true)
             && handle.store().guarantees().lease == LeaseScope::Session;
-        if !decide(&handle.shared, &grant, Fate::Adopted).await? {
+        if !decide(&handle.shared, &grant, Fate::Adopted, handle.shared.short_timeout()).await? {
             return Ok(None);
         }
         match self.resume_claim(lock, grant, timeout).await {

@@ -38,20 +38,25 @@ pub(super) enum Fate {
 }
 
 /// Proposes a fate for the claim, and returns whether that is the decision.
-pub(super) async fn decide(shared: &Shared, grant: &Grant, fate: Fate) -> Result<bool> {
+pub(super) async fn decide(
+    shared: &Shared,
+    grant: &Grant,
+    fate: Fate,
+    timeout: Duration,
+) -> Result<bool> {
     let topic = [b"fate", &grant.claim_id().as_bytes()[..]];
-    let earlier = propose(shared, &topic, fate, grant.ttl() + RETENTION).await?;
+    let earlier = propose(shared, &topic, fate, grant.ttl() + RETENTION, timeout).await?;
     Ok(earlier.is_none_or(|earlier| earlier == fate))
 }
 
-async fn may_abandon(shared: &Shared, grant: &Grant) -> Result<bool> {
+async fn may_abandon(shared: &Shared, grant: &Grant, timeout: Duration) -> Result<bool> {
     let created = match grant.custody {
         Custody::Private => return Ok(true),
         Custody::Adopted => return Ok(false),
         Custody::Adoptable { created } => created,
     };
     let is_recent = || clock::now().since(created) < MAX_ABANDONED_AGE;
-    Ok(is_recent() && decide(shared, grant, Fate::Abandoned).await? && is_recent())
+    Ok(is_recent() && decide(shared, grant, Fate::Abandoned, timeout).await? && is_recent())
 }
 
 impl Client {
@@ -61,7 +66,8 @@ impl Client {
     #[doc(hidden)]
     pub async fn may_abandon(&self, grant: &Grant) -> bool {
         let shared = &self.handle_of(grant.key()).shared;
-        let deciding = self.with_retries(grant, "abandon", || may_abandon(shared, grant));
+        let timeout = shared.short_timeout();
+        let deciding = self.with_retries(grant, "abandon", || may_abandon(shared, grant, timeout));
         deciding.await.is_ok_and(|response| response.body)
     }
 
@@ -87,7 +93,7 @@ pub(super) async fn abandon_later(shared: Arc<Shared>, grant: Grant, has_entered
     let lapsed = clock::now() + grant.ttl();
     let mut backoff = random::backoff((grant.ttl() / 64, grant.ttl() / 4));
     loop {
-        match may_abandon(&shared, &grant).await {
+        match may_abandon(&shared, &grant, shared.cleanup_timeout(lapsed)).await {
             Ok(true) => {
                 return close_later(shared, grant.session, has_entered.then_some(grant.claim))
                     .await;

@@ -182,7 +182,9 @@ impl<'a> Contender<'a> {
         let announced = contest.announced.map(|it| it.id);
         if let (Arrival::Unknown, Some(tag)) = (&arrival, self.lock.tag()) {
             let (shared, topic) = (&self.lock.handle().shared, [&b"arrival"[..], &tag.0]);
-            let earlier = propose(shared, &topic, announced, ARRIVAL_RETENTION).await?;
+            let earlier =
+                propose(shared, &topic, announced, ARRIVAL_RETENTION, shared.short_timeout())
+                    .await?;
             *arrival = earlier.map_or(Arrival::First, Arrival::Repeated);
         }
         Ok(!matches!(arrival, Arrival::Repeated(seen) if *seen != announced))

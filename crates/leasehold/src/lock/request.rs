@@ -111,6 +111,7 @@ pub(crate) async fn propose<T: Serialize + DeserializeOwned>(
     topic: &[&[u8]],
     value: T,
     keep: Duration,
+    timeout: Duration,
 ) -> Result<Option<T>> {
     // The topic is derived from secrets, and the names of records are public.
     let hash = Sha256::digest(topic.concat());
@@ -121,10 +122,10 @@ pub(crate) async fn propose<T: Serialize + DeserializeOwned>(
     };
     let store = shared.store();
     let writing = store.write(&key, Provided::Unchanged(None), &record);
-    if shared.with_short_timeout(ATTEMPT, writing).await? {
+    if shared.with_timeout(timeout, ATTEMPT, writing).await? {
         return Ok(None);
     }
-    let written = shared.with_short_timeout(ATTEMPT, store.read(&key)).await?.written;
+    let written = shared.with_timeout(timeout, ATTEMPT, store.read(&key)).await?.written;
     let earlier = records::parse::<Stored<T>>(written.as_ref().map_or(&[], |it| &it.value), KIND)
         .map_err(|(kind, detail)| Error::new(kind, ATTEMPT, detail))?;
     let missing = || Error::new(ErrorKind::Unavailable, ATTEMPT, "its record has just expired");

@@ -287,13 +287,23 @@ impl Shared {
         attempt: &'static str,
         request: impl Future<Output = Result<T>>,
     ) -> impl Future<Output = Result<T>> {
+        self.with_timeout(self.short_timeout(), attempt, request)
+    }
+
+    pub(crate) fn short_timeout(&self) -> Duration {
         let timing = &self.settings.timing;
-        let mut limit = timing.patience();
+        let limit = timing.patience();
         if self.store.guarantees().answers_slowly {
             // A retry would be just as slow.
-            limit = (limit * 2).min(timing.slack()).max(limit);
+            return (limit * 2).min(timing.slack()).max(limit);
         }
-        self.with_timeout(limit, attempt, request)
+        limit
+    }
+
+    /// The timeout of a cleanup that is retried until it succeeds. It is longer once the claim has
+    /// `lapsed`. Otherwise the retries would never end on a slow store, and would keep it slow.
+    pub(crate) fn cleanup_timeout(&self, lapsed: Moment) -> Duration {
+        if clock::now() < lapsed { self.short_timeout() } else { self.settings.timing.ttl() }
     }
 
     pub(crate) async fn with_timeout<T>(

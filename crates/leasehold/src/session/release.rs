@@ -205,12 +205,13 @@ pub(crate) async fn close_later(shared: Arc<Shared>, session: SessionId, claim: 
     let (ttl, lapsed) = (timing.ttl(), clock::now() + timing.ttl() + timing.drift());
     let mut backoff = random::backoff(((ttl / 64).min(MAX_FIRST_RETRY_DELAY), ttl / 4));
     loop {
+        let limit = shared.cleanup_timeout(lapsed);
         let leaving = async {
             let Some(claim) = &claim else { return Ok(()) };
             let left = shared.store.leave(&session, claim);
-            shared.with_short_timeout("release", left).await.map(drop)
+            shared.with_timeout(limit, "release", left).await.map(drop)
         };
-        let closing = shared.with_short_timeout("close the session", shared.store.close(&session));
+        let closing = shared.with_timeout(limit, "close the session", shared.store.close(&session));
         let (left, closed) = futures::join!(leaving, closing);
         let transient =
             [left, closed].into_iter().filter_map(Result::err).find(Error::is_transient);
