@@ -385,7 +385,7 @@ impl<R: Register> Worker<R> {
             },
         };
         let unanswered = || FirstResponse {
-            response: Err(Failure::unanswered(SLOW_REQUEST)),
+            response: Err(Failure::unanswered(clock::now().since(sent))),
             may_arrive_again: true,
         };
         let FirstResponse { response, may_arrive_again } =
