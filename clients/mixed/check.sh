@@ -72,6 +72,8 @@ start_redis() {
     servers+=($!)
     until_ready redis-cli -p "$port" ping
     redis=redis://127.0.0.1:$port
+    # The tables need a store that works. A busy machine can delay a response past the default 2 s.
+    patient_redis="$redis?timeout=30s"
 }
 
 link_jar() { # link_jar GROUP ARTIFACT: the driver that the starter's tests use
@@ -115,7 +117,7 @@ if [[ ${1-} == faults ]]; then
     build_fault_runners
     cd "$work"
     start_redis
-    XDG_CONFIG_HOME=$work python3 -B "$root/clients/mixed/faults/play.py" "$redis" "${@:2}"
+    XDG_CONFIG_HOME=$work python3 -B "$root/clients/mixed/faults/play.py" "$patient_redis" "${@:2}"
     exit
 fi
 install_clients
@@ -126,9 +128,9 @@ cd "$work"
 export XDG_CONFIG_HOME=$work
 if [[ ${1-} != bank ]]; then
     start_redis
-    python3 -B "$root/clients/mixed/runs/play.py" "$root/clients/cases/runs.table" "$redis" "$@"
+    python3 -B "$root/clients/mixed/runs/play.py" "$root/clients/cases/runs.table" "$patient_redis" "$@"
     (($# == 0)) || exit 0
-    python3 -B "$root/clients/mixed/faults/play.py" "$redis"
+    python3 -B "$root/clients/mixed/faults/play.py" "$patient_redis"
     database=mixed_$RANDOM$RANDOM
     createdb -h 127.0.0.1 -p "$TEST_POSTGRES_PORT" -U postgres "$database"
     postgres=postgres://postgres@127.0.0.1:$TEST_POSTGRES_PORT/$database

@@ -56,8 +56,12 @@ share_databases() {
 }
 
 check_clients() { # check_clients NAME…
-    local name
-    for name; do section "clients/$name/check.sh" within 1200 "clients/$name/check.sh"; done
+    local name limit
+    for name; do
+        # `mixed` plays more than a thousand cases, most of which wait for a lease.
+        [[ $name == mixed ]] && limit=2400 || limit=1200
+        section "clients/$name/check.sh" within $limit "clients/$name/check.sh"
+    done
 }
 
 lint() { cargo clippy --quiet "${build[@]}" --all-targets --test beside --test platforms -- -D warnings; }

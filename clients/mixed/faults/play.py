@@ -27,6 +27,8 @@ RUNNERS = {
     "Go": ["env", "GORACE=atexit_sleep_ms=0", "./fault-runner"],
     "Java": ["java", *JVM_FLAGS, "-cp", "java", "FaultRunner"],
 }
+#: The scenarios that start a dozen clients.
+CROWDED = "interrupted first runner"
 
 
 def cases(words):
@@ -59,9 +61,12 @@ def main():
                 return False
         return True
 
-    # The cases mostly wait.
-    with ThreadPoolExecutor(16) as pool:
-        passed = list(pool.map(passes, cases(words)))
+    # Most cases only wait. The crowded ones would overload the machine if they ran together.
+    with ThreadPoolExecutor(15) as pool, ThreadPoolExecutor(1) as in_turn:
+        results = [
+            (in_turn if CROWDED in case[0] else pool).submit(passes, case) for case in cases(words)
+        ]
+        passed = [result.result() for result in results]
     gateway.terminate()
     gateway.wait()
     print(f"faults: {sum(passed)} passed, {len(passed) - sum(passed)} failed")

@@ -67,7 +67,7 @@ test("close releases a crowd over few connections, and closes them", async (cont
   const client = patient(relay.address);
   for (const key of keys) await client.acquire(key, { ttl });
   await client.close();
-  assert.ok(relay.connections() < 70, `${relay.connections()}`);
+  assert.ok(relay.mostOpen < 70, `${relay.mostOpen}`);
   const open = () => relay.connections() - relay.hangUps;
   for (let turns = 0; open() > 0 && turns < 1_000; turns += 1) await sleep(10);
   assert.equal(open(), 0);

@@ -15,6 +15,8 @@ export class Relay {
   onAnswer = () => {};
   /** How many callers have closed their connection. */
   hangUps = 0;
+  /** The most connections that were open at the same time. */
+  mostOpen = 0;
 
   /** `target` is a URL. `address` becomes this URL with the host and the port of the relay. */
   async start(target, host = "127.0.0.1", port) {
@@ -24,6 +26,7 @@ export class Relay {
     this.server = net.createServer({ allowHalfOpen: true, noDelay: true }, (caller) => {
       if (this.#refuses) return caller.destroy();
       this.#connections += 1;
+      this.mostOpen = Math.max(this.mostOpen, this.#connections - this.hangUps);
       const called = net.connect(to);
       caller.on("data", (data) => (this.#said += data.toString("latin1")));
       caller.on("end", () => (this.hangUps += 1));

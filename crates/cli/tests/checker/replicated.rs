@@ -17,8 +17,9 @@ pub(super) struct ReplicatedRedis {
 
 impl ReplicatedRedis {
     pub(super) fn start() -> Self {
-        let start =
-            || Redis::options().append_only().config("repl-diskless-sync-delay", "0").start();
+        // A killed process loses nothing that it has written, so it needs no `fsync`. With it,
+        // every rate limit request would time out on a slow disk.
+        let start = || Redis::options().append_only().config("appendfsync", "no").start();
         let (primary, replica) = (start(), start());
         let redis = Self { front: Proxy::before(primary.port()), primary, replica };
         redis.replicate();

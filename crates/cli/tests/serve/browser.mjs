@@ -89,10 +89,13 @@ export class Browser {
   /** Opens an address, and waits until its scripts have run. */
   async go(url) {
     const loaded = new Promise((resolve) => { this.#loaded = resolve; });
+    await this.evaluate("routed = [location.href]; onhashchange = (it) => routed.push(it.newURL)");
     const { loaderId, errorText } = await this.#send("Page.navigate", { url });
     if (errorText !== undefined) throw new Error(`${url}: ${errorText}`);
-    // An address that differs only behind the `#` loads nothing.
+    // An address that differs only behind the `#` loads nothing. The previous page is still shown
+    // until the event has been handled.
     if (loaderId !== undefined) await loaded;
+    else await this.until(`routed.includes(new URL(${JSON.stringify(url)}).href)`);
   }
 
   async reload() {

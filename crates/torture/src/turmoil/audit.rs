@@ -171,7 +171,7 @@ impl Audit<'_> {
                 // Already recorded as a warning. The login may lack a permission, for example.
                 Err(problem) if !problem.is_expected() => return true,
                 Err(problem) => (
-                    format!("failed with {}", problem.kind),
+                    format!("failed with {} ({})", problem.kind, problem.detail),
                     self.liveness_timeout * OUTAGE_TIMEOUT_FACTOR,
                 ),
             };
