@@ -61,12 +61,7 @@ impl Redis {
         loop {
             let sent = clock::now();
             self.write_tombstones(claim.id).await.map_err(failed)?;
-            // A `Stay` request cannot take the key, so it needs no tombstone to block a late
-            // arrival (`late.rs`).
-            let joining = if enter == Enter::Stay { &[] } else { std::slice::from_ref(claim) };
-            let mut request = self.tombstones.begin(&claim.key, joining);
-            let entered = self.send_enter(session, &terms, claim, enter, &mut request).await;
-            let entered = request.end(entered);
+            let entered = self.send_enter(session, &terms, claim, enter).await;
             if entered.as_ref().is_err_and(Failure::is_superseded) && superseded < FAILOVER_RETRIES
             {
                 superseded += 1;
@@ -146,8 +141,11 @@ impl Redis {
             for claim in claims {
                 self.write_tombstones(claim.id).await.map_err(failed)?;
             }
-            let request = self.tombstones.begin(&first.key, claims);
-            let response = self.send_enter_all(&terms, first, claims, &request.tombstone()).await;
+            let tombstone = self.tombstones.name(&first.key).into();
+            let Some(request) = self.begin_request(session, claims, &tombstone) else {
+                return Err(Error::no_entry(first, NoEntry::NoSession).at(self));
+            };
+            let response = self.send_enter_all(&terms, first, claims, &tombstone).await;
             let response = request.end(response);
             if response.as_ref().is_err_and(Failure::is_across_slots) {
                 // The server is a cluster proxy, so the keys must be requested separately.
@@ -190,32 +188,53 @@ impl Redis {
         terms.ok_or_else(|| Error::no_entry(claim, NoEntry::NoSession).at(self))
     }
 
+    /// Registers a request, or returns `None` if the session is closed. `close` marks the session
+    /// before it cancels requests, so with this order, one of the two always notices the other.
+    fn begin_request<'a>(
+        &'a self,
+        session: &SessionId,
+        claims: &'a [Claim],
+        tombstone: &Arc<str>,
+    ) -> Option<InFlightRequest<'a>> {
+        let request = self.tombstones.begin(claims, tombstone);
+        if self.inbox.is_closed(session) {
+            request.end_unsent();
+            return None;
+        }
+        Some(request)
+    }
+
     async fn send_enter(
         &self,
         session: &SessionId,
         terms: &SessionTerms,
         claim: &Claim,
         enter: Enter,
-        request: &mut InFlightRequest<'_>,
     ) -> Result<Entered, Failure> {
         let in_flight = self.batches.entering.begin();
         let checks_record = claim.is_unless_recorded() && enter == Enter::Try;
+        // A `Stay` request cannot take the key, so it needs no tombstone to block a late arrival
+        // (`late.rs`).
+        let joining = if enter == Enter::Stay { &[] } else { std::slice::from_ref(claim) };
         if in_flight.is_among_many && enter != Enter::Stay {
             let tombstone = self.batches.tombstone(|| self.tombstones.name(&claim.key));
-            request.shared = Some(Arc::clone(&tombstone));
-            match self.batches.enter(terms, claim, tombstone, checks_record).await? {
+            let Some(request) = self.begin_request(session, joining, &tombstone) else {
+                return Ok(Entered::Closed);
+            };
+            match request.end(self.batches.enter(terms, claim, tombstone, checks_record).await)? {
                 Some(BatchEntry::Held(fence)) => return Ok(Entered::Held(fence)),
                 Some(BatchEntry::Recorded(record)) => return Ok(Entered::Recorded(record)),
-                None => request.shared = None,
-            }
-            // The session may have closed while the batch was in flight. Its claims were released
-            // then, so nothing would release one that is requested now.
-            if self.inbox.terms(session).is_none() {
-                return Ok(Entered::Closed);
+                None => {}
             }
         }
+        let tombstone = self.tombstones.name(&claim.key).into();
+        let Some(request) = self.begin_request(session, joining, &tombstone) else {
+            return Ok(Entered::Closed);
+        };
         // Boxed to keep the futures of batched requests small.
-        Box::pin(self.enter_unbatched(terms, claim, enter, checks_record, request.number)).await
+        let entering =
+            Box::pin(self.enter_unbatched(terms, claim, enter, checks_record, &tombstone));
+        request.end(entering.await)
     }
 
     async fn enter_unbatched(
@@ -224,11 +243,11 @@ impl Redis {
         claim: &Claim,
         enter: Enter,
         checks_record: bool,
-        request: u64,
+        tombstone: &str,
     ) -> Result<Entered, Failure> {
         let mut buffer = ArgBuffer::with_capacity(14);
         buffer.add_names(&claim.key);
-        buffer.add(|text| keys::write_tombstone(text, &claim.key, request));
+        buffer.add(|text| text.push_str(tombstone));
         if checks_record {
             buffer.add_each(std::iter::once(&claim.key), Some("record"));
         }

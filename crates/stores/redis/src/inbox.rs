@@ -197,6 +197,11 @@ impl Inbox {
         registered
     }
 
+    /// Whether this handle has recently closed the session.
+    pub fn is_closed(&self, id: &SessionId) -> bool {
+        self.state.lock().is_closed(id)
+    }
+
     /// Returns the session's claims that were requested and not yet released.
     pub fn claims_of(&self, id: &SessionId) -> Vec<(ClaimId, Key)> {
         let state = self.state.lock();

@@ -65,7 +65,8 @@ pub(super) fn write_aux_name(text: &mut String, tag: &str, kind: &str, key: &str
 /// Returns the name of a request's tombstone (`late.rs`), in the same slot as `key`.
 pub(super) fn name_of_tombstone(key: &Key, request: u64) -> String {
     let mut name = String::with_capacity(48);
-    write_tombstone(&mut name, key, request);
+    name.extend([AUX_PREFIX, tag(key.as_str()), "}:tombstone:"]);
+    let _ = write!(name, "{request:x}");
     name
 }
 
@@ -73,11 +74,6 @@ pub(super) fn name_of_tombstone(key: &Key, request: u64) -> String {
 pub(super) fn names_with_tombstone(key: &Key, claim: ClaimId) -> Vec<String> {
     let tombstone = format!("{AUX_PREFIX}{}}}:tombstone:{}", tag(key.as_str()), claim.to_hex());
     names(key).into_iter().chain([tombstone]).collect()
-}
-
-pub(super) fn write_tombstone(text: &mut String, key: &Key, request: u64) {
-    text.extend([AUX_PREFIX, tag(key.as_str()), "}:tombstone:"]);
-    let _ = write!(text, "{request:x}");
 }
 
 /// Rejects a key that could collide with the store's auxiliary keys.

@@ -3,11 +3,13 @@
 //! A proxy or the network can deliver a request after the client has abandoned its connection,
 //! retried and released the lock. The late request would then hold the key for a full TTL. To
 //! prevent this, every request that can take a key names a *tombstone*, and does nothing if that
-//! key exists. The client only writes the tombstone if the request got no response.
+//! key exists. The client only writes the tombstone if the request got no response, or if its
+//! session is closed while it is in flight.
 //!
 //! The requests in a batch share a tombstone. If one of them writes it too early for the others,
 //! the server rejects the batch, and they are sent individually with their own tombstones.
 
+use std::collections::hash_map::Entry;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -24,13 +26,15 @@ use super::wire::Failure;
 pub struct Tombstones {
     /// Starts at a random value, so that request numbers do not collide.
     next: AtomicU64,
+    /// The tombstones of each claim's requests in flight. A gateway may repeat one concurrently.
+    in_flight: Mutex<HashMap<ClaimId, Vec<Arc<str>>>>,
     /// The tombstones to write before each claim's next request.
     due: Mutex<HashMap<ClaimId, Vec<String>>>,
 }
 
 impl Default for Tombstones {
     fn default() -> Self {
-        Self { next: random::seed().into(), due: Mutex::default() }
+        Self { next: random::seed().into(), in_flight: Mutex::default(), due: Mutex::default() }
     }
 }
 
@@ -40,9 +44,28 @@ impl Tombstones {
         keys::name_of_tombstone(key, self.next.fetch_add(1, Ordering::Relaxed))
     }
 
-    pub(super) fn begin<'a>(&'a self, key: &'a Key, claims: &'a [Claim]) -> InFlightRequest<'a> {
-        let number = self.next.fetch_add(1, Ordering::Relaxed);
-        InFlightRequest { tombstones: self, key, number, claims, shared: None }
+    pub(super) fn begin<'a>(
+        &'a self,
+        claims: &'a [Claim],
+        tombstone: &Arc<str>,
+    ) -> InFlightRequest<'a> {
+        let mut in_flight = self.in_flight.lock();
+        for claim in claims {
+            in_flight.entry(claim.id).or_default().push(Arc::clone(tombstone));
+        }
+        let tombstone = Arc::clone(tombstone);
+        InFlightRequest { tombstones: self, claims, tombstone, may_arrive: true }
+    }
+
+    /// Gives up on the claim's requests in flight, so that their tombstones are due.
+    pub(super) fn cancel(&self, claim: ClaimId) {
+        for tombstone in self.in_flight.lock().get(&claim).into_iter().flatten() {
+            self.add_due(claim, tombstone);
+        }
+    }
+
+    fn add_due(&self, claim: ClaimId, tombstone: &str) {
+        self.due.lock().entry(claim).or_default().push(tombstone.to_owned());
     }
 
     /// Returns a tombstone to write before the claim's next request.
@@ -69,32 +92,37 @@ impl Tombstones {
 #[derive(Debug)]
 pub(super) struct InFlightRequest<'a> {
     tombstones: &'a Tombstones,
-    key: &'a Key,
-    pub(super) number: u64,
     claims: &'a [Claim],
-    /// Replaces the request's own tombstone while it is in a batch.
-    pub(super) shared: Option<Arc<str>>,
+    tombstone: Arc<str>,
+    may_arrive: bool,
 }
 
 impl InFlightRequest<'_> {
-    pub(super) fn tombstone(&self) -> String {
-        let own = || keys::name_of_tombstone(self.key, self.number);
-        self.shared.as_deref().map_or_else(own, str::to_owned)
-    }
-
     /// Finishes the request. It needs no tombstone if it succeeded or had no effect.
     pub(super) fn end<T>(mut self, result: Result<T, Failure>) -> Result<T, Failure> {
-        if result.as_ref().err().is_none_or(Failure::had_no_effect) {
-            self.claims = &[];
-        }
+        self.may_arrive = result.as_ref().is_err_and(|failure| !failure.had_no_effect());
         result
+    }
+
+    pub(super) fn end_unsent(mut self) {
+        self.may_arrive = false;
     }
 }
 
 impl Drop for InFlightRequest<'_> {
     fn drop(&mut self) {
+        let mut in_flight = self.tombstones.in_flight.lock();
         for claim in self.claims {
-            self.tombstones.due.lock().entry(claim.id).or_default().push(self.tombstone());
+            if self.may_arrive {
+                self.tombstones.add_due(claim.id, &self.tombstone);
+            }
+            let Entry::Occupied(mut names) = in_flight.entry(claim.id) else { continue };
+            if let Some(at) = names.get().iter().position(|name| *name == self.tombstone) {
+                names.get_mut().swap_remove(at);
+            }
+            if names.get().is_empty() {
+                names.remove();
+            }
         }
     }
 }

@@ -150,6 +150,8 @@ impl Store for Redis {
         let closed = stream::iter(self.inbox.claims_of(session))
             .map(async |(claim, key)| {
                 self.batches.entering.outwait(claim).await;
+                // Another task's request for the claim may reach the server after this release.
+                self.tombstones.cancel(claim);
                 let Err(failure) = self.send_leave(claim, &key).await else { return Ok(None) };
                 // If the only server is unreachable, the other releases would fail too. In a
                 // cluster, they may go to other nodes.

@@ -7,7 +7,8 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use leasehold_core::quorum::{Attempt, Step, Vote as CoreVote, proposal};
-use leasehold_core::{Claim, Enter, Fence, Timing};
+use leasehold_core::table::NoEntry;
+use leasehold_core::{Claim, Enter, Fence, SessionId, Timing};
 use leasehold_redis::session::SessionTerms;
 use leasehold_redis::wire::Failure;
 use leasehold_store::clock;
@@ -55,6 +56,7 @@ type KeepVotes = watch::Receiver<Option<bool>>;
 /// Dropping the future releases the attempt's votes, including any that arrive later.
 pub(super) async fn attempt(
     quorum: &Quorum,
+    session: &SessionId,
     terms: &SessionTerms,
     claim: &Claim,
     enter: Enter,
@@ -62,7 +64,7 @@ pub(super) async fn attempt(
     let (began, timeout) = (clock::now(), quorum.server_timeout(terms.ttl(), 4));
     let (mut until, mut splits) = (began + timeout, None);
     loop {
-        let outcome = attempt_once(quorum, terms, claim, enter).await;
+        let outcome = attempt_once(quorum, session, terms, claim, enter).await;
         if outcome.is_err()
             && clock::now().since(began) < BRIEF_QUARANTINE * 2
             && let Some(left) =
@@ -88,17 +90,25 @@ pub(super) async fn attempt(
 
 async fn attempt_once(
     quorum: &Quorum,
+    session: &SessionId,
     terms: &SessionTerms,
     claim: &Claim,
     enter: Enter,
 ) -> Result<AttemptOutcome> {
     let (sent, number) = (clock::now(), quorum.next_attempt());
     let ticket = (enter == Enter::Wait).then(|| quorum.inbox.begin_request(claim.id, number));
+    let in_flight = quorum.in_flight.counter(terms);
+    // Check this last. A later `close` then withdraws the claim and waits for its requests.
+    if quorum.inbox.sessions.is_closed(session) {
+        quorum.inbox.mark_releasing(claim.id);
+        return Err(Error::no_entry(claim, NoEntry::NoSession).at(&quorum.config));
+    }
     let (proposal, tombstone) =
         (proposal(clock::wall_micros()), quorum.tombstones.name(&claim.key));
     let tenure = Tenure::new(terms, claim, number, proposal, ticket, tombstone);
     let (keep, kept) = watch::channel(None);
-    let mut running = RunningAttempt::begin(quorum, terms, &Arc::new(tenure), claim, &kept);
+    let mut running =
+        RunningAttempt::begin(quorum, terms, &Arc::new(tenure), claim, &kept, in_flight.as_ref());
     let fence = running.decide().await;
     let late = clock::now().since(sent) >= Timing::trusted(terms.ttl());
     if let Some(fence) = fence.filter(|_| !late) {
@@ -140,13 +150,13 @@ impl<'a> RunningAttempt<'a> {
         tenure: &Arc<Tenure>,
         claim: &'a Claim,
         kept: &KeepVotes,
+        in_flight: Option<&watch::Sender<bool>>,
     ) -> Self {
         let (sender, receiver) = unbounded_channel();
-        let in_flight = quorum.in_flight.counter(terms);
         let servers = quorum.servers.iter().cloned().enumerate();
         let tasks = servers.map(|(index, server)| {
             let (sender, tenure, kept) = (sender.clone(), Arc::clone(tenure), kept.clone());
-            let (id, inbox, in_flight) = (claim.id, Arc::clone(&quorum.inbox), in_flight.clone());
+            let (id, inbox, in_flight) = (claim.id, Arc::clone(&quorum.inbox), in_flight.cloned());
             Some(tokio::spawn(async move {
                 // Count the request only once it has a connection, so that closing the session does
                 // not wait for a server that is down.

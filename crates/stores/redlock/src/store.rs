@@ -199,7 +199,7 @@ impl Store for Redlock {
             return Ok(place);
         }
         inbox.expect(session, claim);
-        let outcome = attempt(&self.quorum, &terms, claim, enter).await;
+        let outcome = attempt(&self.quorum, session, &terms, claim, enter).await;
         match outcome.map_err(|error| error.about(&claim.key))? {
             AttemptOutcome::Granted(fence) => Ok(Place::Held(fence)),
             AttemptOutcome::Contended(view, waiters_ahead) if enter == Enter::Wait => {

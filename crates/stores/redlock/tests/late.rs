@@ -1,5 +1,6 @@
 //! Requests that the server carries out long after the client gave them up.
 
+use std::pin::pin;
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -222,4 +223,30 @@ async fn closing_withdraws_a_request_that_has_no_connection() {
     closing.now_or_never().expect("it does not wait").unwrap();
     proxy.set(Mode::Forward);
     assert!(!was_asked(&node, &servers, "job").await);
+}
+
+/// Nothing would release the lock, because closing has already released the session's claims.
+#[tokio::test]
+async fn a_split_vote_is_not_retried_after_its_session_is_closed() {
+    let servers = quorum(5);
+    let url = |each: [usize; 3]| {
+        let hosts = each.map(|server| format!("127.0.0.1:{}", servers[server].port()));
+        format!("redlock://{}?timeout=10m", hosts.join(","))
+    };
+    let (node, other) = (Node::new(&url([0, 1, 2])).await, Node::new(&url([0, 3, 4])).await);
+    node.holds_at_all(&claim("warm"), &servers[..3]).await;
+    // The first server's vote goes to the other node, and the second's to another library.
+    let (held, late) = (claim("job"), claim("job"));
+    other.holds(&held).await;
+    until("it has all three votes", || places(&servers, &held) == 3).await;
+    servers[1].cli(&["SET", "job", "theirs"]);
+    servers[..2].iter().for_each(|redis| drop(redis.cli(&["CONFIG", "RESETSTAT"])));
+    let mut trying = pin!(node.try_enter(&late, Enter::Try));
+    assert!((&mut trying).now_or_never().is_none());
+    until("both have voted", || servers[..2].iter().all(|redis| scripts(redis) > 0)).await;
+    soon(node.store.close(&node.session)).await.unwrap();
+    servers[1].cli(&["DEL", "job"]);
+    let outcome = trying.await;
+    assert!(!matches!(outcome, Ok(Place::Held(_))), "{outcome:?}");
+    until("nothing is left", || places(&servers, &late) == 0).await;
 }
