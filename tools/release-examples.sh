@@ -85,7 +85,7 @@ run_java() {
 for language; do
     [[ $(type -t "run_$language") == function ]] || { sed -n '2,4s/^# //p' "$root/tools/release-examples.sh" >&2 && exit 64; }
 done
-[[ -e $LEASEHOLD_PROGRAM ]] || cargo build --locked --workspace --all-features
+cargo build --locked --workspace --all-features
 [[ " $* " != *' go '* ]] || use_go
 for language; do
     echo "The $language examples of ${release::8}:"

@@ -170,6 +170,20 @@ class ReleaseCheckTest(unittest.TestCase):
         self.assertEqual((self.check("nightly"), self.calls), (64, []))
         self.assertIn("another check is still running", self.output)
 
+    def test_the_examples_rebuild_an_existing_cli(self):
+        shutil.copy(SCRIPT.with_name("release-examples.sh"), self.repo / "tools")
+        self.write("tools/older.sh", "latest_release() { echo HEAD; }")
+        self.write("bin/cargo", STUB).chmod(0o755)
+        for name in ["tools/install.sh", "tools/test/provide.sh"]:
+            self.write(name, "")
+        for name in ["docs/examples/run.py", "crates/operations/transactions.toml"]:
+            self.write(name, "")
+        self.commit("examples")
+        self.write("target/release-check/clone/target/debug/leasehold", "from another commit")
+        path = f"{self.repo / 'bin'}:{self.env['PATH']}"
+        self.check("examples", PATH=path, TEST_POSTGRES_PORT="1", plan="exit 1")
+        self.assertEqual(self.calls, ["cargo build --locked --workspace --all-features"])
+
     def test_an_unknown_step_is_rejected(self):
         self.assertEqual((self.check("examples", "nighty"), self.calls), (64, []))
         self.assertIn('no step "nighty"', self.output)
