@@ -82,7 +82,7 @@ fn fill(lab: &Lab, store: Store) -> Value {
         if has_reasons {
             fail_with_a_reason(lab);
         }
-        exits(0, lab, "limit api --rate 3/day --units 2", None);
+        take_two_permits(lab);
         exits(0, lab, "slots pool 5", None);
         let has_pauses = run(lab, "pause --help", None).code == Some(0);
         if has_pauses {
@@ -120,6 +120,18 @@ fn fill(lab: &Lab, store: Store) -> Value {
     }
     expected["grant_of_held"] = exits(0, lab, "acquire held --ttl 50s --note nightly", None).json();
     expected
+}
+
+/// A limiter only waits briefly for the store, so this retries on exit code 69. If an earlier
+/// attempt took the two permits after all, the retry is denied and takes none.
+fn take_two_permits(lab: &Lab) {
+    let mut timed_out = false;
+    let taken = eventually("a response from the limiter", || {
+        let ended = run(lab, "limit api --rate 3/day --units 2", None);
+        timed_out |= ended.code == Some(69);
+        (ended.code != Some(69)).then_some(ended)
+    });
+    assert!(taken.code == Some(0) || (taken.code == Some(75) && timed_out), "{taken:?}");
 }
 
 /// Fails `job/reason` through a gateway, because the CLI only stores a command's exit code.
